@@ -56,7 +56,7 @@ class Shop:
         facts = {"framework": self.lab.language, "variant": self.variant, "recipe": self.recipe}
         return " ".join(one.text for one in load_text("reservation").steps if one.applies(facts))
 
-    def backfill(self, order: str, kind: str, deadline: int | None = None) -> None:
+    def backfill(self, order: str, kind: str, deadline: int | None = None, units: int = 2) -> None:
         """Run the step's SQL, with the status that the steps give to this kind of order."""
         [sql] = re.findall("`(INSERT .*?)`", self.steps)
         [status] = re.findall(
@@ -75,9 +75,9 @@ class Shop:
         is_php = base_language(self.lab.language) == "php"
         values = {
             "id": order,
-            "quantities": '{"1":2}' if is_php else json.dumps([(1, 2)]),
+            "quantities": f'{{"1":{units}}}' if is_php else json.dumps([(1, units)]),
             "product_id": 1,
-            "quantity": 2,
+            "quantity": units,
             "status": status,
             "deadline": deadline or int(self.lab.now) + 900,
         }
@@ -193,6 +193,18 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
         assert shop.stock == 6
 
     run(steps, 0, framework, variant)
+
+
+@on_each_stack
+def test_the_empty_hold_of_a_cancelled_order_still_reports_a_payment(framework, variant) -> None:
+    def steps(shop: Shop) -> None:
+        assert "A cancelled line stays" in shop.steps  # PHP's `IN ()` would be a syntax error.
+        shop.backfill("cancelled", "not subtracted", units=0)
+        shop.call("release", "cancelled")
+        assert [shop.confirm("cancelled")] == shop.saved
+        assert shop.stock == 5
+
+    run(steps, 5, framework, variant)
 
 
 @pytest.mark.needs("mysql")
