@@ -198,7 +198,7 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
 @on_each_stack
 def test_the_empty_hold_of_a_cancelled_order_still_reports_a_payment(framework, variant) -> None:
     def steps(shop: Shop) -> None:
-        assert "A cancelled line stays" in shop.steps  # PHP's `IN ()` would be a syntax error.
+        assert "with a quantity of 0" in shop.steps  # PHP's `IN ()` would be a syntax error.
         shop.backfill("cancelled", "not subtracted", units=0)
         shop.call("release", "cancelled")
         assert [shop.confirm("cancelled")] == shop.saved
