@@ -49,6 +49,13 @@ GROUPS = {
     "engine": ("tests/locklab/", "tests/lockcourse/bugs/", "tests/generated_locks/"),
     "stores": ("tests/locklab/stores/", "tests/locklab/servers/"),
     "programs": ("tests/locklab/programs/", "tests/generated_jobs/"),
+    # Long searches that show the manual, the examples and the skill to be right.
+    "guides": (
+        "tests/locklab/programs/test_cache_designs.py",
+        "tests/locklab/programs/test_examples.py",
+        "tests/locklab/programs/test_laravel_guide.py",
+        "tests/locklab/programs/test_skill.py",
+    ),
     "releases": ("tests/lockcompat/",),
     "packaging": (
         "tests/project/hub/",

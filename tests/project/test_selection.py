@@ -45,6 +45,7 @@ def test_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(pat
         ("locklab/command/result.py", "tests/locklab/programs/test_console.py"),
         ("locklab/programs/worker.py", "tests/locklab/programs/"),
         ("locklab/servers/launcher.py", "tests/locklab/servers/"),
+        ("locklab/skills/", "tests/locklab/programs/test_skill.py"),
         ("locklab/stores/recovery.py", "tests/locklab/stores/"),
     ],
 )
