@@ -166,7 +166,10 @@ DETACH = "UPDATE items SET order_id = NULL WHERE id = {}".format
     "words, other_transaction",
     [
         ("locks that parent or those rows", [DETACH(1), DETACH(2)]),
-        ("inserts or updates a child of it in any table", [DETACH(1), "INSERT INTO notes VALUES (1)"]),
+        (
+            "inserts or updates a child of it in any table",
+            [DETACH(1), "INSERT INTO notes VALUES (1)"],
+        ),
     ],
     ids=["changes the items by ID", "inserts into another table"],
 )
