@@ -161,9 +161,9 @@ MUTANTS = [
     Mutant("python", " FOR UPDATE", "", "postgresql"),
     Mutant("php", "$status === 'held'", "true"),
     Mutant("python", "WHERE id = ? AND status = 'held'", "WHERE id = ?"),
-    Mutant("laravel", "$hold->id, 'status' => 'held'", "$hold->id", "mysql"),
-    Mutant("php", "($update->rowCount() === 1)", "(true)"),
     Mutant("laravel", "->orderBy('id')->lockForUpdate()", "", "mysql"),
+    Mutant("php", "($update->rowCount() === 1)", "(true)"),
+    Mutant("laravel", "$hold->id, 'status' => 'held'", "$hold->id", "mysql"),
     Mutant("python", 'status == "expired" and enough', "False"),
     Mutant("django", ", available__gte=quantity", ""),
 ]
