@@ -187,7 +187,7 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
             restock_if(shop.lab.value(f"SELECT status FROM {shop.holds} WHERE id = '{kind}'"))
             assert shop.stock == before + 2
         shop.confirm("webhook waiting")
-        if "in your callback if a late payment confirms cancelled units" in shop.steps:
+        if "in your callback if a payment confirms cancelled units" in shop.steps:
             restock_if(*shop.saved)
         shop.expire_all_due()
         assert shop.stock == 6
@@ -207,13 +207,45 @@ def test_the_empty_hold_of_a_cancelled_order_still_reports_a_payment(framework, 
     run(steps, 5, framework, variant)
 
 
+@on_each_stack
+def test_units_that_the_paused_clean_up_has_not_restocked_still_return(framework, variant) -> None:
+    """Two of three units are cancelled, the old code has restocked one, and the payment is due."""
+
+    def steps(shop: Shop) -> None:
+        cancelled = 2
+        left_out = (
+            1 if "Include any that are still due to be restocked" in shop.steps else cancelled
+        )
+        counted = left_out if "from the units that you left out" in shop.steps else cancelled
+        shop.backfill("first", "subtracted", units=3 - left_out)
+
+        assert shop.confirm("first") == "confirmed"  # In time, so the hold is still `held`.
+        if "in your callback if a payment confirms cancelled units" in shop.steps:
+            shop.lab.sql(f"UPDATE {shop.table} SET available = available + {cancelled - counted}")
+        assert shop.stock == 9
+
+    run(steps, 8, framework, variant)
+
+
+@on_each_stack
+def test_a_cancellation_skips_a_deleted_product_only_where_it_must(framework, variant) -> None:
+    def steps(shop: Shop) -> None:
+        shop.backfill("cancelled", "not subtracted", units=0)
+        shop.lab.sql(f"DELETE FROM {shop.table}")
+        is_skipped = "whose product's row has been deleted" in shop.steps
+        with pytest.raises(CodeError) if is_skipped else nullcontext():
+            shop.call("release", "cancelled")
+
+    run(steps, 5, framework, variant)
+
+
 @pytest.mark.needs("mysql")
 @pytest.mark.parametrize("is_counted", [True, False], ids=["as advised", "without the count"])
 def test_cancellations_that_race_a_payment_restock_once(is_counted: bool) -> None:
     """Of three units, one was cancelled earlier. A cancels the others singly, while B pays."""
     advice = " ".join(step.text for step in load_text("reservation").steps)
     assert "leave cancelled units out of these holds" in advice
-    assert "starting from the units that are already cancelled" in advice
+    assert "starting from the units that you left out of its hold" in advice
 
     def setup(lab: Lab) -> None:
         lab.sql(
