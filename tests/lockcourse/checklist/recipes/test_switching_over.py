@@ -213,9 +213,7 @@ def test_units_that_the_paused_clean_up_has_not_restocked_still_return(framework
 
     def steps(shop: Shop) -> None:
         cancelled = 2
-        left_out = (
-            1 if "Include any that are still due to be restocked" in shop.steps else cancelled
-        )
+        left_out = 1 if "clean-up job has yet to restock" in shop.steps else cancelled
         counted = left_out if "from the units that you left out" in shop.steps else cancelled
         shop.backfill("first", "subtracted", units=3 - left_out)
 
@@ -225,6 +223,18 @@ def test_units_that_the_paused_clean_up_has_not_restocked_still_return(framework
         assert shop.stock == 9
 
     run(steps, 8, framework, variant)
+
+
+@on_each_stack
+def test_units_that_staff_add_back_do_not_return_again_at_the_expiry(framework, variant) -> None:
+    def steps(shop: Shop) -> None:
+        is_left_out = "not those that staff will add back by hand" in shop.steps
+        shop.backfill("cancelled", "subtracted", units=0 if is_left_out else 2)
+        shop.lab.sql(f"UPDATE {shop.table} SET available = available + 2")
+        shop.expire_all_due()
+        assert shop.stock == 2
+
+    run(steps, 0, framework, variant)
 
 
 @on_each_stack
@@ -240,12 +250,13 @@ def test_a_cancellation_skips_a_deleted_product_only_where_it_must(framework, va
 
 
 @pytest.mark.needs("mysql")
-@pytest.mark.parametrize("is_counted", [True, False], ids=["as advised", "without the count"])
-def test_cancellations_that_race_a_payment_restock_once(is_counted: bool) -> None:
+@pytest.mark.parametrize("mistake", [None, "no count", "status first"])
+def test_cancellations_that_race_a_payment_restock_once(mistake: str | None) -> None:
     """Of three units, one was cancelled earlier. A cancels the others singly, while B pays."""
     advice = " ".join(step.text for step in load_text("reservation").steps)
     assert "leave cancelled units out of these holds" in advice
     assert "starting from the units that you left out of its hold" in advice
+    assert "commit a cancellation before it releases the hold or reads its status" in advice
 
     def setup(lab: Lab) -> None:
         lab.sql(
@@ -257,18 +268,23 @@ def test_cancellations_that_race_a_payment_restock_once(is_counted: bool) -> Non
     def restock(worker: Any) -> None:
         [(rest,)] = worker.sql("SELECT cancelled - restocked FROM line FOR UPDATE")
         worker.sql(f"UPDATE inventory SET available = available + {rest}")
-        if is_counted:
+        if mistake != "no count":
             worker.sql("UPDATE line SET restocked = cancelled")
 
     def work(worker: Any) -> None:
         if worker.name == "B":
             worker.call("confirm_order", worker.db, "first", lambda _: restock(worker))
             return
+        confirmed = "SELECT 1 FROM order_holds WHERE status = 'confirmed'"
         for cancelled in 2, 3:
+            if mistake == "status first":
+                is_confirmed = worker.sql(confirmed)
             worker.sql(f"UPDATE line SET cancelled = {cancelled}")
             if cancelled == 3:
                 worker.call("release_order", worker.db, "first")
-            if worker.sql("SELECT 1 FROM order_holds WHERE status = 'confirmed'"):
+            if mistake != "status first":
+                is_confirmed = worker.sql(confirmed)
+            if is_confirmed:
                 worker.transaction(lambda: restock(worker))
 
     def check(lab: Lab) -> str:
@@ -276,7 +292,7 @@ def test_cancellations_that_race_a_payment_restock_once(is_counted: bool) -> Non
         return ""
 
     case = Case("cancel", work, check, setup, variant="order")
-    outcome = nullcontext() if is_counted else pytest.raises(Violation)
+    outcome = pytest.raises(Violation) if mistake else nullcontext()
     with Lab("reservation", case, "python", "mysql") as lab, outcome:
         sweep(lab, work, ["switch"])
 
