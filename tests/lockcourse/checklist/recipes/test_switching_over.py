@@ -228,7 +228,7 @@ def test_units_that_the_paused_clean_up_has_not_restocked_still_return(framework
 @on_each_stack
 def test_units_that_staff_add_back_do_not_return_again_at_the_expiry(framework, variant) -> None:
     def steps(shop: Shop) -> None:
-        is_left_out = "not those that staff will add back by hand" in shop.steps
+        is_left_out = "not those that staff will add directly to the stock" in shop.steps
         shop.backfill("cancelled", "subtracted", units=0 if is_left_out else 2)
         shop.lab.sql(f"UPDATE {shop.table} SET available = available + 2")
         shop.expire_all_due()
@@ -250,20 +250,30 @@ def test_a_cancellation_skips_a_deleted_product_only_where_it_must(framework, va
 
 
 @pytest.mark.needs("mysql")
-@pytest.mark.parametrize("mistake", [None, "no count", "status first"])
-def test_cancellations_that_race_a_payment_restock_once(mistake: str | None) -> None:
+@pytest.mark.parametrize(
+    "order, interruption, mistake",
+    [
+        ("subtracted", "switch", None),
+        ("subtracted", "switch", "no count"),
+        ("subtracted", "switch", "status first"),
+        ("paid", "crash", None),
+        ("paid", "crash", "retry stops"),
+    ],
+)
+def test_interrupted_cancellations_restock_once(order, interruption, mistake) -> None:
     """Of three units, one was cancelled earlier. A cancels the others singly, while B pays."""
     advice = " ".join(step.text for step in load_text("reservation").steps)
     assert "leave cancelled units out of these holds" in advice
     assert "starting from the units that you left out of its hold" in advice
     assert "commit a cancellation before it releases the hold or reads its status" in advice
+    assert "must still release and restock, even if the order is already cancelled" in advice
 
     def setup(lab: Lab) -> None:
         lab.sql(
             "CREATE TABLE IF NOT EXISTS line (id INT PRIMARY KEY, cancelled INT, restocked INT)"
         )
         lab.sql("REPLACE INTO line VALUES (1, 1, 1)")
-        Shop(SimpleNamespace(lab=lab), 1).backfill("first", "subtracted")
+        Shop(SimpleNamespace(lab=lab), 1).backfill("first", order)
 
     def restock(worker: Any) -> None:
         [(rest,)] = worker.sql("SELECT cancelled - restocked FROM line FOR UPDATE")
@@ -279,7 +289,10 @@ def test_cancellations_that_race_a_payment_restock_once(mistake: str | None) -> 
         for cancelled in 2, 3:
             if mistake == "status first":
                 is_confirmed = worker.sql(confirmed)
-            worker.sql(f"UPDATE line SET cancelled = {cancelled}")
+            if not worker.sql(f"SELECT 1 FROM line WHERE cancelled >= {cancelled}"):
+                worker.sql(f"UPDATE line SET cancelled = {cancelled}")
+            elif mistake == "retry stops":
+                continue
             if cancelled == 3:
                 worker.call("release_order", worker.db, "first")
             if mistake != "status first":
@@ -294,7 +307,7 @@ def test_cancellations_that_race_a_payment_restock_once(mistake: str | None) -> 
     case = Case("cancel", work, check, setup, variant="order")
     outcome = pytest.raises(Violation) if mistake else nullcontext()
     with Lab("reservation", case, "python", "mysql") as lab, outcome:
-        sweep(lab, work, ["switch"])
+        sweep(lab, work, [interruption])
 
 
 @pytest.mark.needs("mysql")
