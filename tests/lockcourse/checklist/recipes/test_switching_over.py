@@ -257,16 +257,16 @@ def test_a_cancellation_skips_a_deleted_product_only_where_it_must(framework, va
         ("subtracted", "switch", "no count"),
         ("subtracted", "switch", "status first"),
         ("paid", "crash", None),
-        ("paid", "crash", "retry stops"),
+        ("paid", "crash", "restock not retried"),
     ],
 )
 def test_interrupted_cancellations_restock_once(order, interruption, mistake) -> None:
     """Of three units, one was cancelled earlier. A cancels the others singly, while B pays."""
     advice = " ".join(step.text for step in load_text("reservation").steps)
     assert "leave cancelled units out of these holds" in advice
-    assert "starting from the units that you left out of its hold" in advice
+    assert "restocked count from the units that you left out of its hold" in advice
     assert "commit a cancellation before it releases the hold or reads its status" in advice
-    assert "must still release and restock, even if the order is already cancelled" in advice
+    assert "in your outbox, so that they are retried until they succeed" in advice
 
     def setup(lab: Lab) -> None:
         lab.sql(
@@ -291,7 +291,7 @@ def test_interrupted_cancellations_restock_once(order, interruption, mistake) ->
                 is_confirmed = worker.sql(confirmed)
             if not worker.sql(f"SELECT 1 FROM line WHERE cancelled >= {cancelled}"):
                 worker.sql(f"UPDATE line SET cancelled = {cancelled}")
-            elif mistake == "retry stops":
+            elif mistake == "restock not retried":
                 continue
             if cancelled == 3:
                 worker.call("release_order", worker.db, "first")
