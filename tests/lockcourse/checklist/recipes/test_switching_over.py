@@ -56,6 +56,10 @@ class Shop:
         facts = {"framework": self.lab.language, "variant": self.variant, "recipe": self.recipe}
         return " ".join(one.text for one in load_text("reservation").steps if one.applies(facts))
 
+    def adjust(self, units: int) -> None:
+        """Change the stock outside the listing, as the reader's own code or staff would."""
+        self.lab.sql(f"UPDATE {self.table} SET available = available + {units}")
+
     def backfill(self, order: str, kind: str, deadline: int | None = None, units: int = 2) -> None:
         """Run the step's SQL, with the status that the steps give to this kind of order."""
         [sql] = re.findall("`(INSERT .*?)`", self.steps)
@@ -161,7 +165,7 @@ def test_old_code_that_subtracts_at_shipping(framework: str, variant: str) -> No
         assert shop.steps.index(covered) < shop.steps.index("choose each hold's status")
         for kind, words in kinds.items():
             if words in covered:
-                shop.lab.sql(f"UPDATE {shop.table} SET available = available - 2")
+                shop.adjust(-2)
             shop.backfill(kind, kind, 9999999999)
         shop.expire_all_due()
         assert [shop.confirm(kind) for kind in kinds] == ["confirmed", "confirmed"]
@@ -178,7 +182,7 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
 
         def restock_if(status: object) -> None:
             if status == restocked:
-                shop.lab.sql(f"UPDATE {shop.table} SET available = available + 2")
+                shop.adjust(2)
 
         for kind in "paid", "refunded, still subtracted", "webhook waiting":
             before = shop.stock
@@ -219,7 +223,7 @@ def test_units_that_the_paused_clean_up_has_not_restocked_still_return(framework
 
         assert shop.confirm("first") == "confirmed"  # In time, so the hold is still `held`.
         if "in your callback if a payment confirms cancelled units" in shop.steps:
-            shop.lab.sql(f"UPDATE {shop.table} SET available = available + {cancelled - counted}")
+            shop.adjust(cancelled - counted)
         assert shop.stock == 9
 
     run(steps, 8, framework, variant)
@@ -230,7 +234,7 @@ def test_units_that_staff_add_back_do_not_return_again_at_the_expiry(framework, 
     def steps(shop: Shop) -> None:
         is_left_out = "not those that staff will add directly to the stock" in shop.steps
         shop.backfill("cancelled", "subtracted", units=0 if is_left_out else 2)
-        shop.lab.sql(f"UPDATE {shop.table} SET available = available + 2")
+        shop.adjust(2)
         shop.expire_all_due()
         assert shop.stock == 2
 
@@ -342,7 +346,7 @@ def test_the_old_clean_up_job_restocks_once(framework: str, variant: str) -> Non
 def test_without_the_pause_an_order_counts_twice(framework: str, variant: str) -> None:
     def steps(shop: Shop) -> None:
         shop.backfill("first", "not subtracted")
-        shop.lab.sql(f"UPDATE {shop.table} SET available = available - 2")  # The old webhook.
+        shop.adjust(-2)  # The old webhook.
         shop.confirm("first")  # The return page, on the new code.
         assert shop.stock == 6
 
