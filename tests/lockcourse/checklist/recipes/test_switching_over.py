@@ -268,6 +268,7 @@ def test_interrupted_cancellations_restock_once(order, interruption, mistake) ->
     """Of three units, one was cancelled earlier. A cancels the others singly, while B pays."""
     advice = " ".join(step.text for step in load_text("reservation").steps)
     assert "leave cancelled units out of these holds" in advice
+    assert "count the cancelled units that should go back on sale" in advice  # Not damaged ones.
     assert "restocked count from the units that you left out of its hold" in advice
     assert "commit a cancellation before it releases the hold or reads its status" in advice
     assert "in your outbox, so that they are retried until they succeed" in advice
