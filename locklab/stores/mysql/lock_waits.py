@@ -3,6 +3,10 @@
 This source is always current. The lock tables in information_schema are cached for 100 ms, and the
 process list shows "Updating" for both running and blocked statements. Lock holders are listed only
 if innodb_status_output_locks is on. On MySQL, this is only the fallback for `data_locks`.
+
+On MariaDB, a listed wait may not be real. SKIP LOCKED, and an UPDATE at READ COMMITTED (a
+semi-consistent read), queue a request for each locked row, and withdraw it to skip the row. Only
+`SLEEPING_WAITERS` tells the two apart, because a transaction enters that count when it sleeps.
 """
 
 from __future__ import annotations
@@ -11,6 +15,8 @@ import re
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
+SLEEPING_WAITERS = "SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'"
+_ROW_REQUEST = re.compile(r"^------- TRX HAS BEEN WAITING .*\nRECORD LOCKS ", re.MULTILINE)
 _THREAD = re.compile(r"^(?:MariaDB|MySQL) thread id (\d+),", re.MULTILINE)
 _LOCK = re.compile(
     r"(?:RECORD LOCKS space id (\d+) page no (\d+) .*? index (.+?) of|TABLE LOCK) table (\S+) "
@@ -80,6 +86,11 @@ def waits(status: str, among: Collection[int] | None = None) -> dict[int, LockWa
         )
         for pid, lock in requested.items()
     }
+
+
+def count_row_requests(status: str) -> int:
+    """Count the listed waits for a row or gap, in all of the server's sessions."""
+    return len(_ROW_REQUEST.findall(status))
 
 
 def _locks(text: str) -> Iterator[Lock]:
