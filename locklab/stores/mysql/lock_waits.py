@@ -3,24 +3,22 @@
 This source is always current. The lock tables in information_schema are cached for 100 ms, and the
 process list shows "Updating" for both running and blocked statements. Lock holders are listed only
 if innodb_status_output_locks is on. On MySQL, this is only the fallback for `data_locks`.
-
-On MariaDB, a listed wait may not be real. SKIP LOCKED, and an UPDATE at READ COMMITTED (a
-semi-consistent read), queue a request for each locked row, and withdraw it to skip the row. Only
-`SLEEPING_WAITERS` tells the two apart, because a transaction enters that count when it sleeps.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator
-from typing import NamedTuple
+from collections.abc import Callable, Collection, Iterator, Sequence
+from typing import Any, NamedTuple
 
-SLEEPING_WAITERS = "SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'"
-_ROW_REQUEST = re.compile(r"^------- TRX HAS BEEN WAITING .*\nRECORD LOCKS ", re.MULTILINE)
+#: Captures the schema of each row lock that a transaction is waiting for.
+_ROW_REQUEST = re.compile(
+    r"^------- TRX HAS BEEN WAITING .*\nRECORD LOCKS .* of table `?(\w*)", re.MULTILINE
+)
 _THREAD = re.compile(r"^(?:MariaDB|MySQL) thread id (\d+),", re.MULTILINE)
 _LOCK = re.compile(
     r"(?:RECORD LOCKS space id (\d+) page no (\d+) .*? index (.+?) of|TABLE LOCK) table (\S+) "
-    r"trx id \d+ lock.mode (.+)"
+    r"(?:/\* .*? \*/ )?trx id \d+ lock.mode (.+)"  # the comment names a partition
 )
 _RECORD = re.compile(r"Record lock, heap no (\d+)")
 _FIELD = re.compile(r" \d+: len \d+; hex ([0-9a-f]*);")
@@ -88,9 +86,27 @@ def waits(status: str, among: Collection[int] | None = None) -> dict[int, LockWa
     }
 
 
-def count_row_requests(status: str) -> int:
-    """Count the listed waits for a row or gap, in all of the server's sessions."""
-    return len(_ROW_REQUEST.findall(status))
+def lists_only_real_waits(
+    status: str, query: Callable[[str], Sequence[Any]], schema_prefix: str = ""
+) -> bool:
+    """Whether every transaction that `status` lists as waiting for a row is asleep.
+
+    On MariaDB, SKIP LOCKED and an UPDATE at READ COMMITTED (a semi-consistent read) queue a request
+    for each locked row, and withdraw it to skip the row. The status lists that as a wait, but the
+    server's counter includes only transactions that sleep. MySQL queues no such request.
+
+    Known gap: the counter covers the whole server, so another application's sleeping transaction
+    can be mistaken for one of ours.
+
+    Args:
+        query: runs SQL on the same server, and returns its rows.
+        schema_prefix: selects the waits, so that other clients' scans cannot hide ours.
+    """
+    listed = sum(schema.startswith(schema_prefix) for schema in _ROW_REQUEST.findall(status))
+    if not listed or "MariaDB thread id" not in status:
+        return True
+    sleeping = int(query("SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'")[0][1])
+    return sleeping >= listed
 
 
 def _locks(text: str) -> Iterator[Lock]:

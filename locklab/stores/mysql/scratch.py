@@ -17,7 +17,8 @@ from locklab.stores.mysql.privileges import affects_everyone, excess_privileges
 from locklab.stores.mysql.server import URL, MariaServer
 from locklab.stores.server_process import ServerGone, random_password
 
-_NAME = re.compile("labkit_[0-9a-f]{12}")
+PREFIX = "labkit_"
+_NAME = re.compile(PREFIX + "[0-9a-f]{12}")
 _INDIRECT_SQL = (
     "execute",
     "call",
@@ -44,7 +45,7 @@ class Scratch:
     """
 
     def __init__(self, server: MariaServer) -> None:
-        self.name = f"labkit_{secrets.token_hex(6)}"
+        self.name = f"{PREFIX}{secrets.token_hex(6)}"
         self.login = self._server = server
         self.owner = Backend(server, raw=True)
         self._account = ""

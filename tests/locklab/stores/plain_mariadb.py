@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pymysql
 
-from locklab.stores.mysql.lock_waits import SLEEPING_WAITERS
+from locklab.stores.mysql.lock_waits import lists_only_real_waits
 from locklab.stores.mysql.server import server_for
 
 SOON_S = 60.0
@@ -19,14 +19,15 @@ DEADLOCK = 1213
 def waiting_connections(query) -> set[int]:
     """The connections that wait for a row lock. `query` runs SQL and returns its rows."""
     if "MariaDB" in query("SELECT VERSION()")[0][0]:
-        transactions = query("SHOW ENGINE INNODB STATUS")[0][2].split("---TRANSACTION")[1:]
-        listed = {
+        status = query("SHOW ENGINE INNODB STATUS")[0][2]
+        if not lists_only_real_waits(status, query):
+            return set()
+        transactions = status.split("---TRANSACTION")[1:]
+        return {
             int(re.search(r"thread id (\d+),", text)[1])
             for text in transactions
             if "LOCK WAIT" in text
         }
-        # A scan that skips a locked row is briefly listed too, but never sleeps.
-        return listed if int(query(SLEEPING_WAITERS)[0][1]) >= len(listed) else set()
     waits = query(
         "SELECT processlist_id, requesting_engine_transaction_id, blocking_engine_transaction_id "
         "FROM performance_schema.data_lock_waits "

@@ -20,6 +20,7 @@ ORDERS = (
     "INSERT INTO shop VALUES (1, 'a'), (5, 'b')",
     "INSERT INTO sale VALUES (1, 1, 0)",
 )
+SELL = "UPDATE sale SET total = 1 WHERE id = 1"
 
 
 def running(*statements):
@@ -47,24 +48,46 @@ def test_an_update_that_passes_over_locked_rows_is_not_blocked():
     assert trace.pending["B"] == Ended("returned", [0])
 
 
-@pytest.mark.mariadb_only
-def test_another_real_wait_does_not_confirm_a_listed_one(monkeypatch):
-    """Other copies of the schema share the server's counter, so every listed wait must be in it."""
-    run_sql, doubted = Backend.run_sql, []
-    other_wait = "------- TRX HAS BEEN WAITING 5 us FOR THIS LOCK TO BE GRANTED:\nRECORD LOCKS \n"
+def list_a_skipped_row(monkeypatch, schema, is_listed):
+    """Add another session's request to the status, whenever a real wait is listed."""
+    run_sql = Backend.run_sql
+    request = (
+        "------- TRX HAS BEEN WAITING 5 us FOR THIS LOCK TO BE GRANTED:\n"
+        f"RECORD LOCKS space id 1 page no 3 n bits 8 index PRIMARY of table `{schema}`.`t`\n"
+    )
 
-    def with_another_wait(session, sql):
+    def with_request(session, sql):
         rows = run_sql(session, sql)
-        if "INNODB STATUS" in str(sql) and "LOCK WAIT" in rows[0][0][2] and len(doubted) < 25:
-            doubted.append(sql)
-            return [[("InnoDB", "", rows[0][0][2] + other_wait)]]
+        if "INNODB STATUS" in str(sql) and "LOCK WAIT" in rows[0][0][2] and is_listed():
+            return [[("InnoDB", "", rows[0][0][2] + request)]]
         return rows
 
-    monkeypatch.setattr(Backend, "run_sql", with_another_wait)
-    sql = "UPDATE sale SET total = 1 WHERE id = 1"
-    trace = after_transaction(mariadb(*ORDERS), [sql], sql)
-    assert len(doubted) == 25
+    monkeypatch.setattr(Backend, "run_sql", with_request)
+
+
+@pytest.mark.mariadb_only
+def test_polling_continues_until_every_copy_of_the_schema_is_asleep(monkeypatch):
+    """The copies share the server's counter. Once it has agreed, the wait is not doubted again."""
+    listed = [True] * 25 + [False]
+    list_a_skipped_row(monkeypatch, "labkit_0123456789ab", lambda: not listed or listed.pop(0))
+    trace = after_transaction(mariadb(*ORDERS), [SELL], SELL)
+    assert not listed
     assert trace.pending["B"].until == "A unlocks sale 1"
+
+
+@pytest.mark.mariadb_only
+def test_another_application_that_skips_rows_does_not_hide_a_wait(monkeypatch):
+    list_a_skipped_row(monkeypatch, "production", lambda: True)
+    trace = after_transaction(mariadb(*ORDERS), [SELL], SELL)
+    assert trace.pending["B"].until == "A unlocks sale 1"
+
+
+def test_a_wait_in_a_partitioned_table_is_seen():
+    database = mariadb(
+        "CREATE TABLE sale (id INTEGER PRIMARY KEY, total INTEGER) PARTITION BY KEY() PARTITIONS 2",
+        "INSERT INTO sale VALUES (1, 0)",
+    )
+    assert after_transaction(database, [SELL], SELL).pending["B"].until == "A unlocks sale 1"
 
 
 @pytest.mark.parametrize(

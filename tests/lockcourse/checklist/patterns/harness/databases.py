@@ -10,6 +10,7 @@ import psycopg
 from psycopg.conninfo import conninfo_to_dict
 
 from locklab.stores.mysql.installation import MYSQL
+from locklab.stores.mysql.lock_waits import lists_only_real_waits
 from locklab.stores.mysql.server import mariadb_server, mysql_server
 from locklab.stores.postgresql.server import database_server
 
@@ -135,10 +136,11 @@ class MySQL(Database):
 
     def is_waiting(self, session):
         # INNODB_TRX is cached for 100 ms, but the status report is always current.
-        transactions = self.sql("SHOW ENGINE INNODB STATUS")[0][2].split("---TRANSACTION")[1:]
+        status = self.sql("SHOW ENGINE INNODB STATUS")[0][2]
+        transactions = status.split("---TRANSACTION")[1:]
         reported = [text for text in transactions if f"thread id {session}," in text]
         if any("LOCK WAIT" in text for text in reported):
-            return True
+            return lists_only_real_waits(status, self.sql)
         for row in self.sql("SHOW FULL PROCESSLIST"):
             if row[0] == session and re.search("User lock|metadata lock", row[6] or ""):
                 # The state lags behind the grant, so ask who holds a named lock.
