@@ -68,6 +68,7 @@ class Shop:
                 "paid": r"`(\w+)` only if the old code has already recorded the payment",
                 "refunded": r"`(\w+)` if the amount is not subtracted, and the order was refunded",
                 "refunded, still subtracted": r"`(\w+)` only if [^.]* or a refund",
+                "free": r"`(\w+)` only if [^.]* an order that needs no payment",
                 "webhook waiting": r"webhook is waiting, is `(\w+)`",
                 "subtracted": r"`(\w+)` if its amount is subtracted",
                 "not subtracted": r"otherwise `(\w+)`",
@@ -148,6 +149,7 @@ def test_orders_that_are_not_open_checkouts(framework: str, variant: str) -> Non
         shop.backfill("invoice", "subtracted", int(far))
         shop.backfill("refunded", "refunded")
         shop.backfill("waiting", "webhook waiting")
+        shop.backfill("gift", "free")
         assert (shop.confirm("refunded"), shop.saved) == ("refund", [])
         assert (shop.confirm("waiting"), shop.saved) == ("confirmed", ["confirmed"])
         shop.expire_all_due()
@@ -227,6 +229,34 @@ def test_units_that_the_paused_clean_up_has_not_restocked_still_return(framework
         assert shop.stock == 9
 
     run(steps, 8, framework, variant)
+
+
+@on_each_stack
+def test_a_damaged_unit_does_not_swallow_a_later_restock(framework, variant) -> None:
+    """Of three units, one was cancelled as damaged before the deployment, and a good one after."""
+
+    def steps(shop: Shop) -> None:
+        damaged = good = 1
+        counted = 0 if "apart from any that should not go back on sale" in shop.steps else damaged
+        shop.backfill("first", "subtracted", units=3 - damaged)
+        shop.confirm("first")
+        shop.adjust(good - counted)
+        assert shop.stock == 8
+
+    run(steps, 7, framework, variant)
+
+
+@on_each_stack
+def test_an_order_without_a_hold_is_restocked(framework, variant) -> None:
+    def steps(shop: Shop) -> None:
+        shop.adjust(-2)  # From the admin pages.
+        if "without a hold, skip that call and treat it as `confirmed`" in shop.steps:
+            shop.adjust(2)
+        else:
+            shop.call("release", "by phone")
+        assert shop.stock == 5
+
+    run(steps, 5, framework, variant)
 
 
 @on_each_stack
