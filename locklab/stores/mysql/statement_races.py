@@ -50,6 +50,8 @@ INDEX_THEN_ROW = "index entry, then row"
 TABLE_ORDER = "table order"
 READ_THEN_WRITE = "read step, then write step"
 ANY_ORDER = "any order"
+#: The clauses for which the server may read the rows in the order of their key.
+_SORTING = ("order by", "group by", "distinct")
 
 
 class LockFootprint(NamedTuple):
@@ -119,7 +121,9 @@ def locks(
         (key for key in layout.unique if selects_by_unique_key(statement, [key])), frozenset()
     )
     if not key and layout.name not in single_row_tables:
-        order = ANY_ORDER if layout.indexed or statement.contains("desc") else TABLE_ORDER
+        # To merge its partitions in order, the server first locks one row in each of them.
+        merges = "PARTITION BY" in layout.create_sql and any(map(statement.contains, _SORTING))
+        order = ANY_ORDER if layout.indexed or merges or statement.contains("desc") else TABLE_ORDER
         limited_to_one = bind(access.limit, source.parameters) in (1, "1")
         rows = frozenset([text] if limited_to_one else (text, f"{text} again"))
         return LockFootprint(source, tables, order, True, waits, rows if writes else frozenset())

@@ -14,6 +14,7 @@ JOBS = (
     "CREATE TABLE job (id INTEGER PRIMARY KEY, state VARCHAR(9), owner VARCHAR(9), KEY (state))",
     "INSERT INTO job VALUES (1, 'free', ''), (2, 'free', ''), (3, 'free', '')",
 )
+PARTITIONED_SEATS = (f"{SEATS[0]} PARTITION BY HASH (nr) PARTITIONS 2", SEATS[1])
 NEWEST, DEFAULT = "READ COMMITTED", "REPEATABLE READ"
 TAKE = "UPDATE job SET state = 'done' WHERE state = 'free' LIMIT 1"
 ADD = "INSERT INTO seat SELECT 5, 5 WHERE NOT EXISTS (SELECT 1 FROM seat WHERE nr = 5)"
@@ -69,6 +70,8 @@ def explored(tables, level, one, other):
         ),
         # Both statements scan the table in the same order.
         (SEATS, DEFAULT, "UPDATE seat SET price = price + 1", CHEAPER),
+        (SEATS, DEFAULT, "SELECT nr FROM seat ORDER BY nr FOR UPDATE", CHEAPER),
+        (PARTITIONED_SEATS, DEFAULT, "UPDATE seat SET price = price + 1", CHEAPER),
         (JOBS, DEFAULT, *["UPDATE job SET owner = 'me' WHERE id = 1 AND owner = ''"] * 2),
         (JOBS, DEFAULT, *["INSERT IGNORE INTO job VALUES (4, 'free', '')"] * 2),
         (
@@ -100,6 +103,8 @@ def test_ordinary_statements_are_decided(tables, level, one, other):
             marks=pytest.mark.mariadb_only,
         ),
         (SEATS, "INSERT INTO seat VALUES (5, 0), (6, 0)", "INSERT INTO seat VALUES (6, 0), (5, 0)"),
+        (PARTITIONED_SEATS, "SELECT nr FROM seat ORDER BY nr FOR UPDATE", CHEAPER),
+        (PARTITIONED_SEATS, "SELECT nr FROM seat GROUP BY nr FOR UPDATE", CHEAPER),
     ],
 )
 def test_a_deadlock_that_no_schedule_shows_is_reported(tables, one, other):
