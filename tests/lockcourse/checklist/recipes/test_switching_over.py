@@ -247,16 +247,38 @@ def test_a_damaged_unit_does_not_swallow_a_later_restock(framework, variant) -> 
 
 
 @on_each_stack
-def test_an_order_without_a_hold_is_restocked(framework, variant) -> None:
+def test_an_order_without_a_hold_is_restocked_once(framework, variant) -> None:
+    """It is imported with one of three units cancelled, and the rest is cancelled later."""
+
     def steps(shop: Shop) -> None:
-        shop.adjust(-2)  # From the admin pages.
+        shop.adjust(-2)
+        counted = 1 if "already back on sale or were never subtracted" in shop.steps else 0
         if "without a hold, skip that call and treat it as `confirmed`" in shop.steps:
-            shop.adjust(2)
+            shop.adjust(3 - counted)
         else:
-            shop.call("release", "by phone")
+            shop.call("release", "imported")
         assert shop.stock == 5
 
     run(steps, 5, framework, variant)
+
+
+@on_each_stack
+def test_a_cancelled_entry_is_kept_for_a_late_payment(framework, variant) -> None:
+    answers = {"recipe": "capacity_exceeded", "capacity_exceeded.hold": "held"}
+    stack = {"stack_framework": framework, "stack_database": "mysql"}
+    advice = " ".join(result_view(answers | stack)["lead"]["steps"])
+
+    def steps(shop: Shop) -> None:
+        shop.backfill("entry", "subtracted")
+        shop.call("release", "entry")
+        status = shop.lab.value(f"SELECT status FROM {shop.holds}")
+        is_kept = f"Keep a cancelled entry whose hold is `{status}`" in advice
+        assert shop.confirm("entry") == "confirmed"
+        if is_kept:  # Otherwise, the callback cannot see that it was cancelled.
+            shop.adjust(2)
+        assert shop.stock == 2
+
+    run(steps, 0, framework, variant)
 
 
 @on_each_stack
