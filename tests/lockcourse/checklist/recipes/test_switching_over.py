@@ -263,6 +263,26 @@ def test_an_order_without_a_hold_is_restocked_once(framework, variant) -> None:
 
 
 @on_each_stack
+@pytest.mark.parametrize("earlier", ["damaged", "added by staff"])
+def test_the_count_without_a_hold_has_the_same_exceptions(framework, variant, earlier) -> None:
+    """Of three units, one was cancelled before the order was imported, and a good one after."""
+
+    def steps(shop: Shop) -> None:
+        [rule] = re.findall(r"Without a hold, start it (.*?)\.", shop.steps)
+        if earlier == "damaged":
+            shop.adjust(-2)  # The damaged unit was never subtracted.
+            sellable, counted = 1, int("with the same exception" not in rule)
+        else:
+            shop.adjust(-3)
+            sellable, counted = 2, int("added directly by staff" in rule)
+            shop.adjust(1)
+        shop.adjust(sellable - counted)
+        assert shop.stock == 9
+
+    run(steps, 10, framework, variant)
+
+
+@on_each_stack
 def test_a_cancelled_entry_is_kept_for_a_late_payment(framework, variant) -> None:
     answers = {"recipe": "capacity_exceeded", "capacity_exceeded.hold": "held"}
     stack = {"stack_framework": framework, "stack_database": "mysql"}
