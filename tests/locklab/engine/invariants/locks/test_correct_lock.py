@@ -304,3 +304,13 @@ def test_a_lock_that_is_left_to_expire_is_named():
     cooldown = locked(release=lambda me, token: None)
     assert "Never released: k is left to expire" in report(explore(cooldown, check=correct_lock))
     assert "Never released" not in report(explore(locked(), check=correct_lock))
+
+
+def test_the_data_is_said_to_match_only_while_a_lease_lasts():
+    same_data = "Same data and results as when the workers run one at a time"
+    leased = explore(locked(), check=correct_lock, pauses=0)
+    assert f"  ok  {same_data}, while the lease lasts" in str(leased).splitlines()
+    assert str(leased).count("while the lease lasts") == 1
+
+    without_ttl = locked(acquire=lambda me, token: me.redis.set("k", token, nx=True))
+    assert f"{same_data}\n" in str(explore(without_ttl, check=correct_lock, pauses=0))
