@@ -251,3 +251,18 @@ def test_a_pass_says_what_to_do_about_a_worker_that_fails_after_a_stall(php):
     result = explore(php(code), check=lambda lab: None if lab.redis.get("n") else "no count")
     assert result.verdict == "holds within bounds"
     assert "handles the error. To see whether a stall causes it, use pauses=0." in str(result)
+
+
+@pytest.mark.parametrize(
+    ("code", "pauses", "first_untried"),
+    [
+        (SAFE, 1, "lost replies"),
+        (SAFE + '$redis->set("updated", time());', 1, "lost replies"),
+        (f"$started = time(); {SAFE} if (time() - $started > 30) {{ {UNSAFE} }}", 1, "pauses"),
+        (SAFE + '$redis->expire("n", 60);', 0, "pauses"),
+    ],
+    ids=["no clock", "stored time", "timeout in the code", "TTL without pauses"],
+)
+def test_pauses_are_listed_as_not_tried_only_if_they_may_matter(php, code, pauses, first_untried):
+    result = explore(php(code), check=serializable_outcome, pauses=pauses)
+    assert f"Not tried: {first_untried}, " in str(result)
