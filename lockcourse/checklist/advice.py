@@ -5,6 +5,7 @@ from functools import cached_property
 from lockcourse.checklist.migration import migrate
 from lockcourse.checklist.model import UNKNOWN, Recommendation, catalogue, next_questions, recommend
 from lockcourse.checklist.model.schema import Answers, Fact
+from lockcourse.checklist.view import markdown
 from lockcourse.checklist.view.document import History, changed_advice
 from lockcourse.checklist.view.result import View, assemble, record_fields, title
 from lockcourse.checklist.view.strings import strings
@@ -21,6 +22,11 @@ class Advice:
         if not self.answers:
             return f"No answers yet. The first question is: {self.questions[0].question}"
         return f"{self.first_screen}\n\n{details_text(self.view)}".rstrip()
+
+    def _repr_markdown_(self) -> str | None:
+        if not self.answers:
+            return None
+        return markdown.in_notebook(markdown.first_screen(self.view, self.changed_advice))
 
     @property
     def first_screen(self) -> str:

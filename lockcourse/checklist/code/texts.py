@@ -90,6 +90,7 @@ class PatternText:
     test: str
     chapter: str
     losers: Sequence[Loser]
+    #: What to add to `test`, such as a mock or a command. Without this table, its text is `test`.
     verify: Verification
     #: Variant -> what replaces `verify`, if that variant has other tables.
     verify_variants: Mapping[str, Verification] = field(default_factory=dict)
@@ -149,7 +150,7 @@ def parse_text(source: str, where: str) -> PatternText:
         data["losers"] = [Loser(**entry) for entry in data.get("losers", [])]
         for key in ("steps", "notes", "companions"):
             data[key] = [Conditional(**entry) for entry in data.get(key, [])]
-        data["verify"] = Verification(**data.get("verify", {}))
+        data["verify"] = Verification(**data.get("verify", {"text": data.get("test")}))
         variants = data.get("verify_variants", {})
         data["verify_variants"] = {name: Verification(**one) for name, one in variants.items()}
         return PatternText(**data)
