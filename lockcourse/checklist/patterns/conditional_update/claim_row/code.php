@@ -7,3 +7,23 @@ function claimItem(\PDO $db, int $itemId, int $userId): bool
     $update->execute([$userId, $itemId]);
     return $update->rowCount() === 1; // False: another request was first, so grant nothing.
 }
+
+// if confirm
+/** Call this instead of claimItem(). Returns whether the item is now theirs. */
+function claimOrConfirm(\PDO $db, int $itemId, int $userId): bool
+{
+    if (claimItem($db, $itemId, $userId)) {
+        // One row changed. Only this request may make the changes that must happen once.
+        return true;
+    }
+    // {{own_retry}}
+    // if sqlite
+    $own = $db->prepare('SELECT 1 FROM items WHERE id = ? AND claimed_by = ?');
+    // else
+    // {{read_the_claim}}
+    $own = $db->prepare('SELECT 1 FROM items WHERE id = ? AND claimed_by = ? FOR UPDATE');
+    // endif
+    $own->execute([$itemId, $userId]);
+    return $own->fetchAll() !== [];
+}
+// endif

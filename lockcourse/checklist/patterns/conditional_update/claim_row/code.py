@@ -14,3 +14,24 @@ def claim_item(db, item_id, user_id):
             (user_id, item_id),
         )
         return cursor.rowcount == 1  # False: another request was first, so grant nothing.
+
+
+# if confirm
+def claim_or_confirm(db, item_id, user_id):
+    """Call this instead of claim_item(). Returns whether the item is now theirs."""
+    if claim_item(db, item_id, user_id):
+        # One row changed. Only this request may make the changes that must happen once.
+        return True
+    # {{own_retry}}
+    # if sqlite
+    sql = "SELECT 1 FROM items WHERE id = %s AND claimed_by = %s"
+    # else
+    # {{read_the_claim}}
+    sql = "SELECT 1 FROM items WHERE id = %s AND claimed_by = %s FOR UPDATE"
+    # endif
+    with closing(db.cursor()) as cursor:
+        cursor.execute(sql, (item_id, user_id))
+        return bool(cursor.fetchall())
+
+
+# endif

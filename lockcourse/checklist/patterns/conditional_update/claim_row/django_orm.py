@@ -16,3 +16,18 @@ def claim_item(item_id, user_id):
         ...  # Only one request gets here. Make the database changes that must happen once.
         # {{send_after_commit}}
     return won  # False: another request was first, or there is no such item.
+
+
+# if confirm
+def claim_or_confirm(item_id, user_id):
+    """Call this instead of claim_item(). Returns whether the item is now theirs."""
+    if claim_item(item_id, user_id):
+        # {{only_the_winner}}
+        return True
+    # {{own_retry}}
+    # {{read_the_claim}}
+    with transaction.atomic():
+        return Item.objects.select_for_update().filter(pk=item_id, claimed_by=user_id).exists()
+
+
+# endif

@@ -30,6 +30,26 @@ def check(lab):
     return "One user gets the item, and the other is told that it is taken."
 
 
+def claim_or_confirm(worker):
+    is_theirs = worker.call("claim_or_confirm", worker.db, 1, USERS[worker.name])
+    return "claimed" if is_theirs else "taken"
+
+
+def check_winner_knows(lab):
+    outcome = check(lab)
+    assert "claimed" in lab.results.values(), "The winner was told that the item is taken."
+    return outcome
+
+
+def claim_as_one_user(worker):
+    return worker.call("claim_or_confirm", worker.db, 1, 1)
+
+
+def check_both_know(lab):
+    assert all(lab.results.values()), "The winner was told that the item is taken."
+    return "Both of the user's requests are told that the item is theirs."
+
+
 def setup_seats(lab):
     lab.sql("INSERT INTO items (id) VALUES (1), (2), (3)")
 
@@ -60,6 +80,16 @@ CASES = [
     Case(
         "two_seats", claim_two, check_seats, setup_seats, symmetric=True, wrap_in_transaction=False
     ),
+    Case(
+        "two_users",
+        claim_or_confirm,
+        check_winner_knows,
+        setup,
+        naive=check_then_claim,
+        symmetric=True,
+        variant="confirm",
+    ),
+    Case("own_retry", claim_as_one_user, check_both_know, setup, symmetric=True, variant="confirm"),
 ]
 MUTANTS = [
     Mutant("python", "cursor.rowcount == 1", "True"),
@@ -67,4 +97,9 @@ MUTANTS = [
     Mutant("laravel", "->whereNull('claimed_by')", ""),
     Mutant("django", ", claimed_by=None", ""),
     Mutant("symfony", " AND claimed_by IS NULL", ""),
+    Mutant("laravel", "->where('claimed_by', $userId)", ""),
+    Mutant("laravel", "->lockForUpdate()", "", "mysql"),
+    Mutant("php", "? FOR UPDATE", "?", "mysql"),
+    Mutant("symfony", "? FOR UPDATE", "?", "mysql"),
+    Mutant("python", "%s FOR UPDATE", "%s", "mysql"),
 ]
