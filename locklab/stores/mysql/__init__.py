@@ -9,6 +9,7 @@
     table_writer     writing rows back exactly
     load_time        whether a schema must be reloaded for another start time
     loading          running a schema script in a scratch database
+    zero_dates       accepting '0000-00-00' in a model that declares it
     migration        the connection of a program that runs during loading
     stored_code      detecting the use of triggers, routines, events and views
     backend          one connection to the server
