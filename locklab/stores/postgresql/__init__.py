@@ -9,6 +9,7 @@
     catalog          the loaded tables, and what a statement can reach
     stored_code      rejecting triggers and functions when a worker uses them
     committed        reading and restoring rows and sequences
+    booleans         True and False as values for numeric columns
     clock            date and time functions in virtual time
     generated_ids    reproducible UUIDs, lastval() and currval()
     settings         timeouts and isolation levels in SET statements
