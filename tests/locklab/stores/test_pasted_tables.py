@@ -1,5 +1,7 @@
 """Tables as SHOW CREATE TABLE and pg_dump print them, and the errors for a bad paste."""
 
+import textwrap
+
 import pytest
 
 from locklab import LabkitError, explore
@@ -52,6 +54,12 @@ ALTER TABLE ONLY public.users ADD CONSTRAINT users_pkey PRIMARY KEY (id);
 ALTER TABLE ONLY public.orders ADD CONSTRAINT orders_pkey PRIMARY KEY (id);
 ALTER TABLE ONLY public.orders ADD FOREIGN KEY (user_id) REFERENCES public.users(id);
 """
+CURRENT_DUMP = (
+    "--\n-- PostgreSQL database dump\n--\n\n\\restrict k3Y\n\nSET transaction_timeout = 0;"
+    f"{PG_DUMP}ALTER TABLE public.users OWNER TO forge;\n"
+    "GRANT SELECT ON TABLE public.users TO reports;\n\n\\unrestrict k3Y\n"
+)
+ROWS = "COPY public.users (id, email, created_at) FROM stdin;\n7\to'neil@example.com\t\\N\n\\.\n"
 SEED = "INSERT INTO users (id, email, created_at) VALUES (1, 'a@example.com', NOW())"
 
 
@@ -91,6 +99,25 @@ def test_a_pasted_table_gives_ids_and_updates_its_timestamp(database):
     assert run(database, body, [USERS, ORDERS, SEED]) == expected
 
 
+@on(POSTGRES, PGLITE)
+def test_a_current_dump_is_read_like_a_file(database):
+    def body(db, me):
+        return db.execute("INSERT INTO orders (user_id) VALUES (1) RETURNING id").value
+
+    cleaning = CURRENT_DUMP.replace("CREATE TABLE", "DROP TABLE public.orders; CREATE TABLE", 1)
+    assert run(database, body, [cleaning, SEED]) == 1207
+
+
+@on(POSTGRES)
+def test_an_indented_dump_keeps_its_rows_and_a_later_drop_is_not_skipped(database):
+    tables = [
+        textwrap.indent(CURRENT_DUMP + ROWS, "    "),
+        "\\echo\nALTER TABLE users DROP id CASCADE",
+    ]
+    users = run(database, lambda db, me: db.execute("SELECT * FROM users").rows, tables)
+    assert users == [("o'neil@example.com", None)]
+
+
 def load_error(database, *tables):
     with pytest.raises(LabkitError) as caught:
         run(database, lambda db, me: None, tables)
@@ -123,12 +150,23 @@ def test_a_bad_paste_into_mysql_says_what_to_do(database, tables, advice):
         ("CREATE TABLE t (id INT PRIMARY KEY, at DATETIME)", "TIMESTAMP for DATETIME"),
         ("CREATE TABLE t (id INT REFERENCES users (id))", "delete the foreign key"),
         (PG_DUMP + "ALTER TABLE public.users OWNER TO forge;", "Remove the statements with OWNER"),
-        ("\\restrict abc\n" + PG_DUMP, "start with a backslash"),
+        ("\restrict k3Y\n" + PG_DUMP, "Paste it into a raw string"),
+        (CURRENT_DUMP.replace("REFERENCES public.", "REFERENCES old_"), "delete the foreign key"),
+        (CURRENT_DUMP + "\\gexec", "postgres(): statement 1, line 33: the client command"),
+        ("SELECT 1 \\ 2", 'statement 1, "SELECT 1 \\ 2", fails: syntax error'),
     ],
-    ids=["backticks", "auto_increment", "engine", "datetime", "no parent", "owner", "psql"],
+    ids=[
+        *("backticks", "auto_increment", "engine", "datetime", "no parent", "owner"),
+        *("not raw", "no parent in a dump", "psql", "stray backslash"),
+    ],
 )
 def test_a_bad_paste_into_postgresql_says_what_to_do(database, tables, advice):
     assert advice in load_error(database, tables)
+
+
+@on(POSTGRES)
+def test_a_statement_after_a_dump_keeps_its_number(database):
+    assert 'statement 2, "SELEC 1", fails' in load_error(database, CURRENT_DUMP, "SELEC 1")
 
 
 @on(POSTGRES)
