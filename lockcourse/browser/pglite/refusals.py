@@ -24,13 +24,25 @@ _SERVER_FUNCTIONS = {"current_setting", "current_database", "version"}
 
 
 def refusal(argv: Argv, problem: str) -> CannotCheck:
-    # The store runs some locking reads as cursors, which the reader knows nothing about.
-    sql = re.sub(r"^DECLARE labkit_\d+ CURSOR FOR ", "", str(BoundStatement.of(argv)))
-    subject = "A locking SELECT" if statement_of(argv).verb == "FETCH" else f'"{sql}"'
     return CannotCheck(
-        f"{subject} {problem}. That needs a real PostgreSQL server, because the "
+        f"{_subject(argv)} {problem}. That needs a real PostgreSQL server, because the "
         "one in this page has only one connection."
     )
+
+
+def foreign_key_refusal(argv: Argv) -> CannotCheck:
+    """Refuse a wait that could be reproduced if foreign keys did not take shared locks."""
+    return CannotCheck(
+        f"{_subject(argv)} waits for another worker, and the PostgreSQL in this page cannot check "
+        "that if any table has a foreign key. Delete the foreign keys (REFERENCES ...) from your "
+        "model, or use the workbook, which also checks the locks that they take."
+    )
+
+
+def _subject(argv: Argv) -> str:
+    # The store runs some locking reads as cursors, which the reader knows nothing about.
+    sql = re.sub(r"^DECLARE labkit_\d+ CURSOR FOR ", "", str(BoundStatement.of(argv)))
+    return "A locking SELECT" if statement_of(argv).verb == "FETCH" else f'"{sql}"'
 
 
 def check_statement(argv: Argv) -> None:

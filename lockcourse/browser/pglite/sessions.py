@@ -274,7 +274,8 @@ class ReplayedSessions(Sessions):
         statement = statement_of(step.argv)
         if statement.verb == "FETCH":  # its query is in the DECLARE before it
             statement = statement_of(state.steps[-1].argv)
-        shared = self._has_shared_locks() or refusals.shares_locks(statement)
+        asks_to_share = self._asks_to_share() or refusals.shares_locks(statement)
+        shared = asks_to_share or self._schema.has_foreign_keys
         if blocked.holder == STOP:
             self.reading.add(name)
             # Only a WITH clause can lock rows before the first write begins.
@@ -286,8 +287,10 @@ class ReplayedSessions(Sessions):
             half_done = blocked.locktype != "relation" and not one_lock
         if refusals.takes_several_advisory_locks(statement):
             raise refusals.refusal(step.argv, "waits, but may already hold an advisory lock")
-        if half_done and (shared or refusals.skips_locked_rows(statement)):
+        if half_done and (asks_to_share or refusals.skips_locked_rows(statement)):
             raise refusals.refusal(step.argv, "waits after it may have shared or skipped rows")
+        if half_done and self._schema.has_foreign_keys:
+            raise refusals.foreign_key_refusal(step.argv)
         state.unfinished = Unfinished(step, blocked, counters if step.counters else (), half_done)
         self.waiting[name] = None
         self._queue = [*(other for other in self._queue if other != name), name]
@@ -346,8 +349,11 @@ class ReplayedSessions(Sessions):
         return any(argv[0] == b"LOCK" for argv in self._commands())
 
     def _has_shared_locks(self) -> bool:
-        statements = map(statement_of, self._commands())
-        return self._schema.has_foreign_keys or any(map(refusals.shares_locks, statements))
+        return self._schema.has_foreign_keys or self._asks_to_share()
+
+    def _asks_to_share(self) -> bool:
+        """Whether a statement of an open transaction has a clause such as FOR SHARE."""
+        return any(map(refusals.shares_locks, map(statement_of, self._commands())))
 
 
 def _changes_nothing(step: Step) -> bool:

@@ -1,5 +1,6 @@
 """The store on PGlite replies as the one on a real server does, or refuses the statement."""
 
+import contextlib
 import random
 from collections import Counter
 
@@ -213,4 +214,23 @@ def test_an_insert_waits_for_its_unique_key_before_it_locks_its_parent(end):
     assert pair.waiting == {"B1"}
     pair.send("A1", end)
     assert not pair.waiting
+    pair.server.close()
+
+
+@pytest.mark.parametrize(
+    ("keys", "read", "refusal"),
+    [
+        ([FOREIGN_KEY], "SELECT 1", "Delete the foreign keys .* or use the workbook"),
+        ([], "SELECT 1", None),
+        ([FOREIGN_KEY], "SELECT n FROM t WHERE id = 3 FOR SHARE", "shared or skipped rows"),
+    ],
+    ids=["foreign key", "deleted", "deleting it would not help"],
+)
+def test_a_wait_for_a_second_unique_index_blames_only_a_foreign_key(keys, read, refusal):
+    pair = Pair(*TABLES, "CREATE UNIQUE INDEX ON child (parent)", *keys)
+    for sql in ("BEGIN", read, "INSERT INTO child VALUES (1, 1)"):
+        pair.send("A1", sql)
+    with pytest.raises(CannotCheck, match=refusal) if refusal else contextlib.nullcontext():
+        pair.send("B1", "INSERT INTO child VALUES (2, 1)")
+        assert pair.waiting == {"B1"}
     pair.server.close()
