@@ -19,6 +19,7 @@ from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitBug, LabkitError, NondeterminismError, NotModelled
 from locklab.engine.model.option_names import option
+from locklab.engine.model.possible_slips import recording_truth_tests
 from locklab.engine.model.start_time import Start
 from locklab.engine.model.timestamps import starting_at
 from locklab.engine.model.verdict import Doubt, Reason, Stop, StopReason, Verdict
@@ -129,10 +130,12 @@ def explore(
         interrupts.without_traceback(),
         closing(ProgressDisplay()) as display,
         time_limit.within(seconds_max),
+        recording_truth_tests() as truth_tests,
     ):
         strategy = Strategy(counting_s, first, may_reduce=reductions != "off")
         progress = progress or shared_display.get() or display
-        return _search(program, bounds, progress, strategy, symmetry, reductions)
+        result = _search(program, bounds, progress, strategy, symmetry, reductions)
+    return replace(result, possible_slips=(*truth_tests, *result.possible_slips))
 
 
 def _search(

@@ -26,6 +26,7 @@ server_use    the database settings that a report names
 sql_errors    the parts of a database's error reply
 rejections    errors that mean an unknown or malformed command
 slips         a Python worker's programming errors, and what to do about them
+possible_slips what is usually a slip in a Python model, as the condition of a pass
 resp          encoding and decoding of the Redis wire protocol
 errors        the checker's exception types
 formatting    values, function names and tables as text

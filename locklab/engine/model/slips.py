@@ -96,9 +96,16 @@ def slip_in(outcome: Pending, rejections: Iterable[Rejection] = ()) -> Slip | No
         return None
     if not (_is_python_slip(error) or any(_reports(error, each) for each in rejections)):
         return None
-    place = raising_place(error)
-    line = linecache.getline(*place).strip() if place else ""
-    return Slip(outcome.reason.rstrip("."), shortened(line, _LINE_LENGTH_MAX))
+    return Slip(outcome.reason.rstrip("."), line_at(raising_place(error)))
+
+
+def line_at(place: tuple[str, int] | None) -> str:
+    """Return the text of a line for a report, or "" if it is unknown."""
+    return shortened(linecache.getline(*place).strip(), _LINE_LENGTH_MAX) if place else ""
+
+
+def is_own_code(path: str) -> bool:
+    return not path.startswith(_LIBRARIES)
 
 
 def _is_python_slip(error: BaseException) -> bool:
@@ -109,7 +116,7 @@ def _is_python_slip(error: BaseException) -> bool:
         return False
     code = innermost.tb_frame.f_code
     is_explicit = dis.opname[code.co_code[innermost.tb_lasti]] in ("RAISE_VARARGS", "RERAISE")
-    if is_explicit and not code.co_filename.startswith(_LIBRARIES):
+    if is_explicit and is_own_code(code.co_filename):
         return False
     names = (f"{kind.__module__}.{kind.__name__}" for kind in type(error).__mro__)
     return any(map(_MISUSE.fullmatch, names)) or (isinstance(error, _BAD_VALUE) and not is_explicit)
@@ -132,6 +139,6 @@ def first_own_place(frames: Iterable[tuple[FrameType, int]]) -> tuple[str, int] 
     """Return the first of these lines that is the user's own, and whose text is known."""
     for frame, number in frames:
         path = frame.f_code.co_filename
-        if not path.startswith(_LIBRARIES) and linecache.getline(path, number).strip():
+        if is_own_code(path) and linecache.getline(path, number).strip():
             return path, number
     return None

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple
 
 from locklab.engine.model import resp
+
+#: SQLSTATE class 23, and SQLite's result codes. MySQL has the general SQLSTATE for a failed CHECK
+#: (3819), and for a NOT NULL column that an INSERT leaves out (1364).
+_CONSTRAINT_CODE = re.compile(r"(\d+/)?23\w{3}|SQLITE_CONSTRAINT\w*|(3819|1364)/\w*")
 
 
 class SqlError(NamedTuple):
@@ -38,6 +43,10 @@ class SqlError(NamedTuple):
     def sqlstate(self) -> str:
         """The SQLSTATE. SQLite has none, so its result code stands in."""
         return self.code.rpartition("/")[2]
+
+    @property
+    def violates_constraint(self) -> bool:
+        return bool(_CONSTRAINT_CODE.fullmatch(self.code))
 
 
 def is_snapshot_conflict(reply: bytes | None) -> bool:

@@ -5,7 +5,7 @@ The probes are heuristics: finding no doubt proves nothing beyond the bounds of 
 
     probes             runs the probes in order of priority
     failing_workers    workers that always raise an exception
-    model_mistakes     a typo in every schedule, or a missing COMMIT
+    model_mistakes     a typo in every schedule, a missing COMMIT, or a possible slip
     ignored_failures   rejected writes that a worker treats as successful
     other_times        runs a worker at another time, for later_work, timed_work and earlier_work
     later_work         work that is not due at the start time

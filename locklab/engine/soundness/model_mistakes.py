@@ -6,18 +6,26 @@ consumer runs before its producer and gets None. Then the verdict stays, and the
 
 A fault or an expiry can stop every worker before it reaches the slip, so only the schedules without
 them count. Pauses count if a worker sleeps, because they then decide who comes first.
+
+`possible_slips` finds what only the model's author can judge, and leaves the verdict alone.
 """
 
 from __future__ import annotations
 
+import traceback
+from collections.abc import Iterator
 from dataclasses import replace
 
-from locklab.engine.invariants.vacuity import Evidence
+from locklab.engine.invariants.checks import Checks
+from locklab.engine.invariants.vacuity import CONTENDED, REMOVED, Evidence, data_change, needs_of
 from locklab.engine.model.commands import Command
 from locklab.engine.model.lazy import MemoTable
-from locklab.engine.model.slips import Slip, slip_in
+from locklab.engine.model.possible_slips import OnlyLocksChanged, PossibleSlip, ViolationWhenAlone
+from locklab.engine.model.slips import Slip, first_own_place, line_at, slip_in
+from locklab.engine.model.sql_errors import SqlError
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.engine.search.solo import Sleep, run_alone
+from locklab.engine.search.reply_tree import Node
+from locklab.engine.search.solo import Sleep, run_alone, until_error
 from locklab.engine.search.state_space import BUDGET, STORE_STATE, WORKERS, State, StateSpace
 from locklab.engine.soundness.failing_workers import constant_failures
 
@@ -78,6 +86,44 @@ class ConstantSlips:
         details = {"worker": " or ".join(sorted(self._workers[slip])), "error": slip.error}
         doubt = next(known, Doubt(Reason.WORKER_ALWAYS_FAILS, details))
         return replace(doubt, hint=slip.advice or None)
+
+
+def possible_slips(
+    space: StateSpace, checks: Checks, evidence: Evidence, max_steps: int
+) -> Iterator[PossibleSlip]:
+    """Call this once every schedule has passed, while the state space is still open."""
+    if space.has_external_worker or not evidence.tables:
+        return
+    # Only a worker that has met such an error in some schedule needs to run again.
+    for worker in sorted({node.worker for node in space.reply_tree.nodes if _violation(node)}):
+        if violation := _violation_when_alone(space, worker, max_steps):
+            yield violation
+    # A lock meets the need for changed data. The other needs are not so easily satisfied.
+    if "effect" not in evidence.events and any(data_change in needs_of(c) for c in checks.all):
+        without_ttl = evidence.keys[CONTENDED] & evidence.keys[REMOVED]
+        if evidence.changed_names <= evidence.likely_locks(has_seen_end=True) | without_ttl:
+            yield OnlyLocksChanged(tuple(sorted(evidence.changed_names)))
+
+
+def _violation(node: Node) -> SqlError | None:
+    """Return the error that has led to this node, if it reports a violated constraint."""
+    if not (isinstance(node.reply, bytes) and node.reply.startswith(b"-")):
+        return None
+    error = SqlError.from_reply(node.reply)
+    return error if error.violates_constraint else None
+
+
+def _violation_when_alone(space: StateSpace, worker: str, limit: int) -> ViolationWhenAlone | None:
+    start = space.start[STORE_STATE]
+    with until_error():
+        for step in run_alone(space, worker, start, limit=limit, sleep=Sleep.UNTIL_AWAKE):
+            if (error := _violation(step.node)) and step.node.parent:
+                # The worker may catch the exception, so ask where it was waiting for this reply.
+                with space.reply_tree.rerun(step.node.parent) as process:
+                    frame = process.threads[step.node.thread - 1].stack.gr_frame
+                    line = line_at(first_own_place(traceback.walk_stack(frame)))
+                return ViolationWhenAlone(worker, error.message, line)
+    return None
 
 
 def never_committing(space: StateSpace) -> tuple[str, ...]:
