@@ -258,3 +258,8 @@ def test_several_conditions_share_the_first_sentence():
     assert first_line(result).endswith(
         "`, and that the workers change nothing but their lock `lock`."
     )
+
+
+def test_a_lock_that_is_left_to_expire_counts_too():
+    result = search(lambda me: locked(only_look)(me) or me.redis.set("daily", 1, nx=True, ex=60))
+    assert first_line(result).endswith("nothing but their locks `daily` and `lock`.")
