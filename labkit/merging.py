@@ -97,7 +97,7 @@ def merge_or_not(*, answers: bool = False) -> StoredWidget:
             message = _save(file, chosen)
         else:
             message = (
-                "Chapter 10 will use the answers from your first attempt. To start over, "
+                "Chapter 10b will use the answers from your first attempt. To start over, "
                 f"delete {FILE} and run this cell again."
             )
         status.value = f'<div role="status" style="line-height:1.5">{message}</div>'
@@ -143,9 +143,9 @@ def _save(file: Path, chosen: _Answers) -> str:
     except OSError as error:
         return escape(
             f"Could not save your answers to {file}: {error.strerror}. "
-            "Write them down to compare them in chapter 10."
+            "Write them down to compare them in chapter 10b."
         )
-    return "Your answers are saved. In chapter 10, you will see which were correct, and why."
+    return "Your answers are saved. In chapter 10b, you will see which were correct, and why."
 
 
 def question(number: int, snippet: Snippet) -> str:
@@ -204,5 +204,5 @@ def _static_footer(snippets: Sequence[Snippet], *, closing: bool) -> str:
         return fold("Show the answers", _answer_key(snippets, {})) + _opening_answer_key({})
     return (
         "<p>Run the notebook to vote, or write down your choices and the faulty lines. "
-        "Chapter 10 has the answers.</p>"
+        "Chapter 10b has the answers.</p>"
     )

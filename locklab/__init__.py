@@ -59,7 +59,7 @@ if TYPE_CHECKING:
     no_shared_number = unique_fencing_tokens
     nobody_waits_for_itself = no_self_deadlock
 
-__version__ = "1.0.0"
+__version__ = "1.1.0"
 
 _moved.install()
 

@@ -51,7 +51,7 @@ COVERED_BY: dict[str, set[str]] = {
 #: A chapter's notebook, slides, graders, or their tests.
 _CHAPTER_FILE = re.compile(
     r"(notebooks/|lockcourse/kit/outlines/|(tests/)?lockcourse/exercises/(test_)?ch)"
-    r"(?P<number>\d\db?|one)(-[\w-]+\.ipynb|\.jinja|\.py)"
+    r"(?P<number>\d\d[bc]?|one)(-[\w-]+\.ipynb|\.jinja|\.py)"
 )
 _EXERCISE_LISTS = {"lockcourse/workbook/progress.toml", "lockcourse/kit/exercises.toml"}
 

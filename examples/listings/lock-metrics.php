@@ -1,5 +1,5 @@
 <?php
-// Use this instead of withLock() to send chapter 09's metrics to Prometheus or StatsD.
+// Use this instead of withLock() to send chapter 09b's metrics to Prometheus or StatsD.
 // It needs LockBusy and the same functions as with-lock.php, whose conditions apply
 // too.
 

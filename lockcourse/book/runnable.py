@@ -22,6 +22,8 @@ from lockcourse.exercises.php_forms import forms
 from lockcourse.site.frame import json_script
 
 _ASSETS = ("cell.css", "cell-draft.js", "cell-output.js", "cell-runner.js", "cell.js")
+#: Cells that have moved to another chapter, and the chapter under which readers' edits are saved.
+_MOVED_CELLS = {Place("10c-your-own-case", "own-case"): "10-decide"}
 
 
 @dataclass(frozen=True)
@@ -79,6 +81,7 @@ def former_code(chapter: str, exercise_ids: Iterable[str]) -> Widget:
     """Return a fold for the reader's edits of removed examples, and of these removed exercises."""
     return Widget(
         f'<lab-former-code class="widget" data-chapter="{chapter}" '
+        f'data-moved="{" ".join(map(_key, _MOVED_CELLS))}" '
         f'data-exercises="{" ".join(exercise_ids)}"><details hidden>'
         "<summary>Show your code for an earlier edition of this chapter</summary>"
         '<div class="versions"></div></details></lab-former-code>',
@@ -95,16 +98,15 @@ def render(
         after: hidden code that runs after the reader's, such as a call that draws the result.
         runtime_version: identifies the site's `run` folder, or is "" if there is none.
     """
-    # Readers' browsers keep their edits under these keys, so the format must not change.
     attributes = {
         "cell": place.cell_id,
-        "key": f"locklab:code:{place.chapter}:{place.cell_id}",
+        "key": _key(place),
         "file": f"{place.chapter}-{place.cell_id}.py",
         "after": after,
     }
     if exercise := find_exercise(source):
         attributes |= {
-            "key": f"locklab:code:{exercise.id}",
+            "key": f"locklab:code:{exercise.id}",  # permanent too, like `_key`
             "file": f"{exercise.id}.py",
             "exercise": exercise.id,
             "grader": exercise.grader,
@@ -123,6 +125,11 @@ def render(
         "</lab-cell>",
         _ASSETS,
     )
+
+
+def _key(place: Place) -> str:
+    """Readers' browsers keep their edits under this key, so it must not change."""
+    return f"locklab:code:{_MOVED_CELLS.get(place, place.chapter)}:{place.cell_id}"
 
 
 def _listing(source: str) -> str:

@@ -104,7 +104,8 @@ if ($lock->get()) {
         concept="lock without a TTL",
         reason="Without a second argument, `Cache::lock()` creates a Redis key that never expires. "
         "If `ship()` throws or the process dies, no worker can acquire the lock again.",
-        fix="Pass a TTL in seconds as the second argument, and release in a `finally` block.",
+        fix="Pass a TTL in seconds as the second argument, and release in a `finally` block. That "
+        "meets this requirement, but to ship only once, `ship()` also needs an idempotency key.",
         faulty_lines=(1,),
         chapter="01",
         related_case="no-expiry",
@@ -372,7 +373,7 @@ def _translated(snippet: Snippet, language: str) -> Snippet:
     return replace(snippet, language=language, code=code, reason=reason)
 
 
-#: No longer asked, but readers have saved answers to them, which chapter 10 scores and explains.
+#: No longer asked, but readers have saved answers to them, which chapter 10b scores and explains.
 RETIRED = (
     Snippet(
         title="Edit a page",

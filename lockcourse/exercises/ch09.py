@@ -1,4 +1,4 @@
-"""The grader for chapter 09, Testing and monitoring: run the learner's test on mutants."""
+"""The grader for chapter 09, Testing: run the learner's test on mutants."""
 
 from __future__ import annotations
 

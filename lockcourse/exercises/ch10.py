@@ -1,4 +1,4 @@
-"""The graders for chapter 10's final review, and for the flash sale in chapter 11."""
+"""The graders for chapter 10b's pull request, and for the flash sale in chapter 11."""
 
 from __future__ import annotations
 

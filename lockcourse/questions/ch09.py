@@ -1,4 +1,4 @@
-"""Predictions for chapter 09, Testing and monitoring."""
+"""Predictions for chapters 09 and 09b, Testing and Monitoring."""
 
 from __future__ import annotations
 

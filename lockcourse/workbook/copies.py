@@ -45,7 +45,7 @@ def reset(number: str, source: Path, copies: Path) -> list[str]:
     original, folder = find_by_number(number, originals(source)), _WorkingCopies(source, copies)
     with folder.changing():
         folder.install(original, f"{copies.name}/{original.name} was reset.")
-        folder.copy_starters(resetting=chapter_number(original))
+        folder.copy_starters(resetting=original)
     return folder.messages
 
 
@@ -116,7 +116,7 @@ class _WorkingCopies:
         recorded = name in self._record or OLD_FOLDER + name in self._record
         return not recorded and not (self._folder / name).exists()
 
-    def copy_starters(self, resetting: str | None = None) -> None:
+    def copy_starters(self, resetting: Path | None = None) -> None:
         """Copy the PHP files of all chapters, or of the one that is being reset."""
         self.messages += starters.copy(self._source, self._folder, self._record, resetting)
 

@@ -8,7 +8,6 @@ import hashlib
 from collections.abc import Iterator
 from pathlib import Path
 
-from lockcourse.workbook.files import chapter_number
 from locklab.engine.model.writing import make_folder, read_if_present, write_with_backup
 
 FOLDER = "php"
@@ -16,16 +15,18 @@ _ADVICE = "rename or delete your file, and open the workbook again."
 
 
 def copy(
-    source: Path, destination: Path, checksums: dict[str, str], resetting: str | None = None
+    source: Path, destination: Path, checksums: dict[str, str], resetting: Path | None = None
 ) -> Iterator[str]:
     """Create or refresh the files, and yield a message for each one that the reader should see.
 
     Args:
         checksums: file -> checksum of the version last copied. Updated in place.
-        resetting: the number of the chapter that is being reset. Other chapters are left alone.
+        resetting: the notebook that is being reset. Files that it does not mention are left
+            alone. A file's number cannot tell, because it stays when its exercise moves.
     """
+    notebook = resetting.read_text("utf-8") if resetting else None
     for original in sorted((source / FOLDER).rglob("*")):
-        if not original.is_file() or resetting not in (None, chapter_number(original)):
+        if not original.is_file() or (notebook and original.name not in notebook):
             continue
         name, content = original.relative_to(source).as_posix(), original.read_bytes()
         if _refresh(destination / name, content, checksums.get(name)):

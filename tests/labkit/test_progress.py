@@ -99,8 +99,8 @@ def test_untouched_starters_are_not_attempts_even_in_old_copies(run, folder):
         ("01", "    return True", "    return True  # why?", {}),
         ("02", "me.redis.delete(key)", "pass", {"export-lock": "tried"}),
         ("04", "+ 20", "+ 20, fence = 0", {"safe-refund": "tried"}),
-        ("10", "> bought", ">= bought", {"review-returns": "tried"}),  # only a helper changes
-        ("10", 'migration=""', 'migration="ALTER TABLE"', {"review-returns": "tried"}),
+        ("10b", "> bought", ">= bought", {"review-returns": "tried"}),  # only a helper changes
+        ("10b", 'migration=""', 'migration="ALTER TABLE"', {"review-returns": "tried"}),
     ],
 )
 def test_changed_code_is_an_attempt(run, folder, chapter, old, new, expected):

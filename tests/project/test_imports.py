@@ -239,7 +239,7 @@ def test_importing_a_package_loads_no_heavy_dependency(package):
 
 @pytest.mark.slow(portable=True)
 def test_a_database_can_be_imported_without_its_driver():
-    """The website and chapter 10 import all of them, whichever the reader uses."""
+    """The website and chapter 10c import all of them, whichever the reader uses."""
     code = "import sys; sys.modules['pymysql'] = None; from labkit import mariadb, mysql, postgres"
     subprocess.run([sys.executable, "-c", code], check=True)
 

@@ -13,7 +13,8 @@ customElements.define("lab-former-code", class extends HTMLElement {
   }
 
   #versions() {
-    const current = [...document.querySelectorAll("lab-cell")].map(({ dataset }) => dataset.key);
+    const onPage = [...document.querySelectorAll("lab-cell")].map(({ dataset }) => dataset.key);
+    const current = [...onPage, ...this.dataset.moved.split(" ")];
     const exercises = this.dataset.exercises.split(" ").map((id) => `locklab:code:${id}`);
     const belongsHere = (key) => key.startsWith(`locklab:code:${this.dataset.chapter}:`) || exercises.includes(key);
     try {

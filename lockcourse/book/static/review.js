@@ -51,7 +51,7 @@ customElements.define("lab-review", class extends HTMLElement {
   #outcome() {
     const score = (questions) => `${questions.filter(({ isCorrect }) => isCorrect).length} of ${questions.length}`;
     if (this.isPractice) return `You scored ${score(this.current)}.`;
-    if (!this.comparison) return "You have answered them all. In chapter 10, you will see which answers were correct, and why.";
+    if (!this.comparison) return "You have answered them all. In chapter 10b, you will see which answers were correct, and why.";
     const before = this.earlier.filter(({ answer }) => answer);
     const comparison = before.length ? ` In chapter 00, you scored ${score(before)}.` : "";
     return `You scored ${score(this.current)}.${comparison} Each pull request above now has its explanation.`;

@@ -11,6 +11,7 @@ STARTER, SOLUTION = "php/01-spend.php", "php/solutions/01-spend.php"
 @pytest.fixture
 def project(tmp_path) -> Project:
     project = Project(tmp_path)
+    project.publish(f"# Edit {STARTER}.")
     (project.source / "php" / "solutions").mkdir(parents=True)
     (project.source / STARTER).write_text("starter")
     (project.source / SOLUTION).write_text("solution")
@@ -52,3 +53,14 @@ def test_a_deleted_file_comes_back(project, action):
     (project.copies / STARTER).unlink()
     action(project)
     assert (project.copies / STARTER).read_text() == "starter"
+
+
+def test_a_reset_restores_the_files_that_its_chapter_names_whatever_their_numbers(project):
+    moved = "php/00-moved-here.php"
+    (project.source / moved).write_text("starter")
+    project.publish(f"# Edit {moved}.")
+    project.update()
+    for name in (moved, STARTER):
+        (project.copies / name).unlink()
+    project.reset()
+    assert (project.copies / moved).exists() and not (project.copies / STARTER).exists()
