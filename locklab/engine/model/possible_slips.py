@@ -31,22 +31,26 @@ class TruthTest:
 
 @dataclass(frozen=True, slots=True)
 class ViolationWhenAlone:
-    """A worker violates a constraint on the initial data, whether or not it catches the error."""
+    """Workers violate a constraint on the initial data, whether or not they catch the error.
 
-    worker: str
+    They all do so in the same line. `message` is the error of the first.
+    """
+
+    workers: tuple[str, ...]
     message: str
     line: str
 
     @property
     def clause(self) -> str:
-        where = _in(self.line)
-        return f"worker {self.worker} violates a constraint{where} even when it runs alone"
+        names = " and ".join(self.workers)
+        who = f"each of the workers {names}" if self.workers[1:] else f"worker {names}"
+        return f"{who} violates a constraint{_in(self.line)} even when it runs alone"
 
     @property
     def advice(self) -> str:
         return (
-            f"If worker {self.worker}'s write should succeed, check its values and the initial "
-            f"rows. The database reported: {self.message.rstrip('.')}."
+            "If that write should succeed, check its values and the initial rows. "
+            f"The database reported: {self.message.rstrip('.')}."
         )
 
 

@@ -15,6 +15,7 @@ from __future__ import annotations
 import traceback
 from collections.abc import Iterator
 from dataclasses import replace
+from dataclasses import replace
 
 from locklab.engine.invariants.checks import Checks
 from locklab.engine.invariants.vacuity import CONTENDED, REMOVED, Evidence, data_change, needs_of
@@ -95,9 +96,13 @@ def possible_slips(
     if space.has_external_worker or not evidence.tables:
         return
     # Only a worker that has met such an error in some schedule needs to run again.
+    by_line: dict[str, ViolationWhenAlone] = {}
     for worker in sorted({node.worker for node in space.reply_tree.nodes if _violation(node)}):
         if violation := _violation_when_alone(space, worker, max_steps):
-            yield violation
+            if earlier := by_line.get(violation.line):
+                violation = replace(earlier, workers=(*earlier.workers, worker))
+            by_line[violation.line] = violation
+    yield from by_line.values()
     # A lock meets the need for changed data. The other needs are not so easily satisfied.
     if "effect" not in evidence.events and any(data_change in needs_of(c) for c in checks.all):
         without_ttl = evidence.keys[CONTENDED] & evidence.keys[REMOVED]
@@ -122,7 +127,7 @@ def _violation_when_alone(space: StateSpace, worker: str, limit: int) -> Violati
                 with space.reply_tree.rerun(step.node.parent) as process:
                     frame = process.threads[step.node.thread - 1].stack.gr_frame
                     line = line_at(first_own_place(traceback.walk_stack(frame)))
-                return ViolationWhenAlone(worker, error.message, line)
+                return ViolationWhenAlone((worker,), error.message, line)
     return None
 
 

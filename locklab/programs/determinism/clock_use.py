@@ -26,6 +26,7 @@ _RECENT_MS = 32 * DAY_S * 1_000
 _CLOCK_CALL = re.compile(
     r"\b(?:(?:micro|hr|strto|strf|local|gm)?time|(?:gm)?date|date_create|gettimeofday|monotonic"
     r"|perf_counter|clock_gettime|(?:utc)?now|today|currentTimeMillis|nanoTime)(?:_ns)?(?=[(])"
+    r"|\bnew [\w\\]*Carbon\w*|->(?:isPast|isFuture|diffIn\w+)(?=[(])"
     r"|\bnew \\?Date\w*|\bTime\.(?:now|current)\b|\bhrtime\b|\$SECONDS\b|\bdate \+%s"
 )
 #: Every Laravel entry point has this line, for profiling.

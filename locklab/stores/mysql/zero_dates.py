@@ -8,12 +8,14 @@ external programs are left alone, because they choose their own mode.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from locklab.sql import MYSQL, outline
 from locklab.sql.script import ScriptStatement
+from locklab.sql.tokens import Token
 
-_ZERO_DATE = re.compile("""['"]0000-00-00""")
+#: A value of its own, or one among the rows of an INSERT, which an outline keeps in one token.
+_ZERO_DATE = re.compile(r"""(?:^|[(,])\s*['"]0000-00-00""")
 #: TRADITIONAL would turn NO_ZERO_DATE on again. The other modes that it implies are listed too.
 _ALLOW = "SET sql_mode = REPLACE(REPLACE(@@sql_mode, 'NO_ZERO_DATE', ''), 'TRADITIONAL', '')"
 
@@ -21,5 +23,10 @@ _ALLOW = "SET sql_mode = REPLACE(REPLACE(@@sql_mode, 'NO_ZERO_DATE', ''), 'TRADI
 def zero_date_settings(statements: Iterable[str]) -> tuple[str, ...]:
     """Return the SET statements for the sessions that load these statements or serve Python."""
     declared = (outline(sql, MYSQL) for sql in statements if not isinstance(sql, ScriptStatement))
-    tokens = (token for statement in declared for token in statement.tokens)
-    return (_ALLOW,) if any(_ZERO_DATE.search(token.text) for token in tokens) else ()
+    return (_ALLOW,) if any(_stores_zero_date(each.tokens) for each in declared) else ()
+
+
+def _stores_zero_date(tokens: Sequence[Token]) -> bool:
+    """A statement that only looks for the date, such as a DELETE, works in the strict mode."""
+    stores = bool(tokens) and tokens[0].text.upper() in ("CREATE", "ALTER", "INSERT")
+    return stores and any(_ZERO_DATE.search(token.text) for token in tokens)

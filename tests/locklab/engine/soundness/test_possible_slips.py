@@ -179,7 +179,17 @@ def test_it_is_also_found_after_a_sleep_and_if_it_ends_the_worker():
 
     result = search(locked(sell_if_free))
     assert result.verdict == HOLDS
-    assert [each.worker for each in result.possible_slips] == ["B"]
+    assert [each.workers for each in result.possible_slips] == [("B",)]
+
+
+def test_workers_that_violate_a_constraint_in_one_line_share_a_clause():
+    def sell_to_nobody(me):
+        me.redis.incr("attempts")
+        sell(me, None)
+
+    result = search(sell_to_nobody, check=lambda lab: None)
+    assert "that each of the workers A and B violates a constraint in `" in first_line(result)
+    assert str(result).count("The database reported") == 1
 
 
 def test_a_violation_that_needs_another_worker_is_the_fix_at_work():

@@ -112,3 +112,12 @@ def test_a_deadline_on_the_database_clock_is_not_skipped_silently(database, driv
     worker = process(["php", "-r", code], database="db")
     result = explore(worker, check=lambda lab: None, setup=setup, pauses=0)
     assert result.cause.reason is Reason.START_TOO_LATE
+
+
+@pytest.mark.parametrize(
+    ("source", "found"),
+    [("$due->isPast()", True), ("new Carbon\\Carbon()", True), ("$due->format('Y')", False)],
+)
+def test_carbon_reads_the_clock_without_naming_it(tmp_path, source, found):
+    (tmp_path / "job.php").write_text(f"<?php {source};")
+    assert bool(find_clock_call([str(tmp_path / "job.php")])) == found

@@ -31,9 +31,11 @@ def using(database):
         ([TABLE], True),
         (["CREATE TABLE t (d DATE)", "INSERT INTO t VALUES ('2026-01-01'), ('0000-00-00')"], True),
         (["CREATE TABLE t (d DATE) -- never '0000-00-00'"], False),
+        (["""CREATE TABLE t (d DATE COMMENT 'was "0000-00-00"')"""], False),
+        (["DELETE FROM t WHERE CAST(d AS CHAR) = '0000-00-00'"], False),
         (extract_statements(TABLE, "schema.sql"), False),
     ],
-    ids=["default", "row", "comment", "file"],
+    ids=["default", "row", "comment", "column comment", "search", "file"],
 )
 def test_only_a_declared_zero_date_changes_the_mode(statements, allowed):
     assert bool(zero_date_settings(statements)) == allowed
