@@ -53,5 +53,5 @@ def test_the_risk_of_a_retry_agrees_with_the_code(
 ) -> None:
     text = short_record(answers)
     assert "->whereNull(" in text
-    assert ("function claimOrConfirm(" in text) == recognises_retry
+    assert ("IsTheirs(" in text) == recognises_retry
     assert ("own retry is refused" in text) != recognises_retry

@@ -9,13 +9,9 @@ function claimItem(\PDO $db, int $itemId, int $userId): bool
 }
 
 // if confirm
-/** Call this instead of claimItem(). Returns whether the item is now theirs. */
-function claimOrConfirm(\PDO $db, int $itemId, int $userId): bool
+/** If claimItem() refuses, this may be the winner's own retry after a lost reply. */
+function itemIsTheirs(\PDO $db, int $itemId, int $userId): bool
 {
-    if (claimItem($db, $itemId, $userId)) {
-        // One row changed. Only this request may make the changes that must happen once.
-        return true;
-    }
     // {{own_retry}}
     // if sqlite
     $own = $db->prepare('SELECT 1 FROM items WHERE id = ? AND claimed_by = ?');

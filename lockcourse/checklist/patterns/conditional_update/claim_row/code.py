@@ -17,11 +17,8 @@ def claim_item(db, item_id, user_id):
 
 
 # if confirm
-def claim_or_confirm(db, item_id, user_id):
-    """Call this instead of claim_item(). Returns whether the item is now theirs."""
-    if claim_item(db, item_id, user_id):
-        # One row changed. Only this request may make the changes that must happen once.
-        return True
+def item_is_theirs(db, item_id, user_id):
+    """If claim_item() refuses, this may be the winner's own retry after a lost reply."""
     # {{own_retry}}
     # if sqlite
     sql = "SELECT 1 FROM items WHERE id = %s AND claimed_by = %s"

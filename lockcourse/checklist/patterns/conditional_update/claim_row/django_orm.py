@@ -19,11 +19,8 @@ def claim_item(item_id, user_id):
 
 
 # if confirm
-def claim_or_confirm(item_id, user_id):
-    """Call this instead of claim_item(). Returns whether the item is now theirs."""
-    if claim_item(item_id, user_id):
-        # {{only_the_winner}}
-        return True
+def item_is_theirs(item_id, user_id):
+    """If claim_item() refuses, this may be the winner's own retry after a lost reply."""
     # {{own_retry}}
     # {{read_the_claim}}
     with transaction.atomic():

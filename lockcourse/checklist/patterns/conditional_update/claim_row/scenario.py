@@ -30,9 +30,13 @@ def check(lab):
     return "One user gets the item, and the other is told that it is taken."
 
 
+def gets_item(worker, user):
+    arguments = worker.db, 1, user
+    return worker.call("claim_item", *arguments) or worker.call("item_is_theirs", *arguments)
+
+
 def claim_or_confirm(worker):
-    is_theirs = worker.call("claim_or_confirm", worker.db, 1, USERS[worker.name])
-    return "claimed" if is_theirs else "taken"
+    return "claimed" if gets_item(worker, USERS[worker.name]) else "taken"
 
 
 def check_winner_knows(lab):
@@ -42,7 +46,7 @@ def check_winner_knows(lab):
 
 
 def claim_as_one_user(worker):
-    return worker.call("claim_or_confirm", worker.db, 1, 1)
+    return gets_item(worker, 1)
 
 
 def check_both_know(lab):
