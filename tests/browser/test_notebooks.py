@@ -85,3 +85,23 @@ def test_the_stepper_and_the_checklist_work_in_firefox(lab_server, tab, tmp_path
     tab.click("None of these")
     tab.until("document.body.innerText.includes('Start over')")
     lab_server.end_kernels()
+
+
+RECORD = """
+from labkit import decide, record
+
+answers = {"recipe": "first_to_accept", "first_to_accept.limit": "no", "stack_framework": "laravel"}
+record(decide(answers), form="pr")
+"""
+
+
+@pytest.mark.repeat
+def test_a_records_code_is_folded(open_notebook, tmp_path):
+    opened = open_notebook(notebook(tmp_path, RECORD))
+    opened.show_all()
+    output = opened.page.locator(".jp-OutputArea-output")
+    code = output.locator("details pre").last
+    assert output.get_by_text("Remaining risk:").is_visible() and not code.is_visible()
+    opened.screenshot("record")
+    output.locator("summary").click()
+    assert "function claimItem(int $itemId, int $userId)" in code.inner_text()

@@ -1,0 +1,98 @@
+"""A record's layout: context, decision and consequences, then the steps and code in one fold."""
+
+import re
+
+import pytest
+from markdown_it import MarkdownIt
+
+from lockcourse.book.outputs import _output
+from lockcourse.checklist import decide, record
+from lockcourse.checklist.model import catalogue
+from lockcourse.checklist.view.document import CLOSING_FIELDS
+from lockcourse.checklist.view.lead import complete_blocks, listings, step_groups
+from lockcourse.checklist.view.markdown import first_screen, plan
+from lockcourse.checklist.view.strings import strings
+from tests.lockcourse.checklist.recipes.paths import paths
+
+STACK = {"stack_framework": "laravel", "stack_database": "mysql", "stack_redis": "yes"}
+CLAIM = STACK | {"recipe": "first_to_accept", "first_to_accept.limit": "no"}
+FOLD = f"<details>\n<summary>{strings()['fold']}</summary>\n\n"
+each_form = pytest.mark.parametrize("form", ["pr", "adr"])
+
+
+def section(text: str, heading: str) -> str:
+    return re.split(r"\n## |\n<details>", text.split(f"\n## {heading}\n\n")[1])[0]
+
+
+@each_form
+def test_the_cause_is_context_and_the_decision_opens_with_the_change(form: str) -> None:
+    decision = decide(CLAIM)
+    text, lead = record(decision, form=form).markdown, decision.view["lead"]
+    assert re.findall(r"^## (.*)", text, re.M)[:3] == ["Context", "Decision", "Consequences"]
+    assert lead["cause"] in section(text, "Context") and text.count(lead["cause"]) == 1
+    assert section(text, "Decision").startswith(f"{lead['summary']}\n\n**A Redis lock is not")
+
+
+def test_why_a_pattern_works_is_not_presented_as_the_problem() -> None:
+    decision = decide({"problem": "oversell", "writes": "database"})
+    text, why = record(decision, form="pr").markdown, decision.view["parts"][0]["why"]
+    assert f"\n\n**Why:** {why}\n" in section(text, "Decision") and text.count(why) == 1
+
+
+@each_form
+def test_warnings_and_the_teams_own_words_are_not_folded(form: str) -> None:
+    decision = decide(CLAIM)
+    decision.view["warnings"].append("A retry can apply the change twice.")
+    own = {key: f"Our {key}".replace("_", " ") for key in ("invariant", "writers", *CLOSING_FIELDS)}
+    del own["chosen"]
+    text = record(decision, form=form, chosen="D02", page="decide.html", **own).markdown
+    shown, rest = text.split(FOLD)
+    for words in ("**Warning:** A retry", "**Chosen instead:**", *own.values()):
+        assert words in shown
+    assert "\n\n</details>\n\n[Checklist answers](" in rest
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("recipe", catalogue().recipes)
+def test_only_the_steps_and_the_code_are_folded(recipe: str) -> None:
+    for answers in paths(recipe):
+        decision = decide(answers)
+        view, lead = decision.view, decision.view["lead"]
+        assert view["case"]["invariant"]  # The record recognises a recipe's fix by it.
+        steps = [*lead["outline"], *(step for group in step_groups(lead) for step in group)]
+        code = [block["source"].rstrip() for block in lead["code"]]
+        complete = [one["source"] for part in listings(view) for one in complete_blocks(part)]
+        visible = [lead["cause"], lead["summary"], lead["lock"]["why"], lead["lock"]["existing"]]
+        visible += [one["text"] for one in (*view["assumptions"], *lead["companions"])]
+        visible += [*view["warnings"], *view["limits"]]
+        visible += [part["test"] for part in listings(view)[:1]]
+        for form, more in ("pr", []), ("adr", complete):
+            text = record(decision, form=form).markdown
+            shown, _, how = text.partition(FOLD if code else "## How to apply it\n")
+            assert text.count("<details>") == text.endswith("\n\n</details>\n") == bool(code)
+            assert "```" not in shown and all(one in shown for one in visible)
+            assert all(one in how.split("```")[0] for one in (*steps, lead["caption"]))
+            assert all(one in how for one in (*code, *more))
+            assert not re.search(r"^## .*\n(\n## |\n<details>|\Z)", shown, re.M)  # empty section
+
+
+def test_the_plan_is_the_full_record_without_the_fold() -> None:
+    decision = decide(CLAIM)
+    full = record(decision).markdown.split("---\n\n", 1)[1]
+    unfolded = full.replace(FOLD, "## How to apply it\n\n").replace("\n</details>\n", "")
+    assert plan(decision.view, {}, decision.answered) == unfolded
+    assert "**Tempting, but wrong:**" in section(full.split(FOLD)[0], "Alternatives")
+
+
+def test_a_result_shows_its_code() -> None:
+    text = first_screen(decide(CLAIM).view)
+    assert "function claimItem(" in text and "<details>" not in text
+
+
+@each_form
+def test_the_fold_renders_in_commonmark_and_on_the_website(form: str) -> None:
+    text = record(decide(CLAIM), form=form)._repr_markdown_()
+    for html in MarkdownIt().render(text), _output({"data": {"text/markdown": text}}):
+        shown, folded, after = re.split("</?details>", html)
+        assert "<strong>Test:</strong>" in shown and "<pre" not in shown + after
+        assert "<li>" in folded and "<pre" in folded and "```" not in folded
