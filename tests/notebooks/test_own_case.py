@@ -65,6 +65,22 @@ def test_a_lock_that_waits_expires_too():
     assert str(run_edited(cells(CHAPTER), edit)).startswith("FAILED: B was told")
 
 
+@pytest.mark.repeat
+@pytest.mark.needs("postgresql")
+def test_a_timestamp_does_not_keep_a_lock_that_waits_from_expiring():
+    """Its deadlines come before the lease ends, and the waiter's polling enlarges the search."""
+    (waiting,) = (block for block in code_blocks(GUIDE, "python") if "blocking_timeout" in block)
+    edits = [
+        ("explore(with_my_lock", f"{waiting}\nexplore(with_my_lock"),
+        ("VARCHAR(20))", "VARCHAR(20), created_at TIMESTAMP DEFAULT NOW(), updated_at TIMESTAMP)"),
+        (
+            '= ? WHERE id = 7", me.name',
+            '= ?, updated_at = ? WHERE id = 7", me.name, datetime.now()',
+        ),
+    ]
+    assert str(run_edited(cells(CHAPTER), *edits)).startswith("FAILED: B was told")
+
+
 def send_code(me, *, stores_own_time=False):
     """One code a minute. The lease can expire between the check and the write."""
     if not me.redis.set("lock", me.name, nx=True, ex=60):

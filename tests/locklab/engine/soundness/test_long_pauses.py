@@ -31,3 +31,10 @@ def test_a_probe_that_runs_out_of_time_gives_up(monkeypatch):
     monkeypatch.setattr(long_pauses, "search", time_limit.within(0)(long_pauses.search))
     result = explore_nested_leases(0)
     assert (result.verdict, result.stop.reason) == ("gave up", StopReason.TIME_LIMIT)
+
+
+def test_a_probe_that_is_too_large_still_tries_one_long_pause(monkeypatch):
+    monkeypatch.setattr(
+        long_pauses, "search", lambda *_, **__: long_pauses.ProbeResult(complete=False)
+    )
+    assert explore_nested_leases(0).cause.reason is Reason.VIOLATED_WITH_LONGER_PAUSE
