@@ -73,7 +73,7 @@ def read_scripts(
     result = for_scratch_database(statements)
     if dialect == "postgresql":
         result = tuple(relevant_statements(result, empty=empty))
-    if result:
+    if result or (statements and not empty):  # A later script may only name owners.
         return result
     raise LabkitError(
         f"{scripts[0][0]} contains no SQL statements. Add your CREATE TABLE statements."

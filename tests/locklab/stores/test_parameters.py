@@ -2,6 +2,7 @@
 
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
+from uuid import UUID
 
 import pytest
 
@@ -109,6 +110,11 @@ def test_an_ordinary_error_is_not_taken_for_a_slip(database):
 def test_a_decimal_is_a_number(database):
     sql = FIND + "price = ? AND ? < 10"
     assert rows(database, sql, Decimal("0.30"), Decimal("9.5")) == [(1,)]
+
+
+@on_all
+def test_a_uuid_is_its_text(database):
+    assert rows(database, FIND + "id = 1 AND ? = ?", UUID(int=7), str(UUID(int=7))) == [(1,)]
 
 
 @on_servers

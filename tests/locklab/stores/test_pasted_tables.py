@@ -118,6 +118,13 @@ def test_an_indented_dump_keeps_its_rows_and_a_later_drop_is_not_skipped(databas
     assert users == [("o'neil@example.com", None)]
 
 
+@on(POSTGRES)
+@pytest.mark.parametrize("join", [list, lambda parts: ["".join(parts)]], ids=["apart", "together"])
+def test_part_of_a_dump_may_name_an_owner(database, join):
+    tables = join([PG_DUMP, "ALTER TABLE public.users OWNER TO forge;"])
+    assert run(database, lambda db, me: db.execute("SELECT * FROM users").rows, tables) == []
+
+
 def load_error(database, *tables):
     with pytest.raises(LabkitError) as caught:
         run(database, lambda db, me: None, tables)
@@ -149,14 +156,14 @@ def test_a_bad_paste_into_mysql_says_what_to_do(database, tables, advice):
         ("CREATE TABLE t (id INT PRIMARY KEY) ENGINE=InnoDB", "as on the website"),
         ("CREATE TABLE t (id INT PRIMARY KEY, at DATETIME)", "TIMESTAMP for DATETIME"),
         ("CREATE TABLE t (id INT REFERENCES users (id))", "delete the foreign key"),
-        (PG_DUMP + "ALTER TABLE public.users OWNER TO forge;", "Remove the statements with OWNER"),
+        (PG_DUMP + "GRANT ALL ON public.users TO forge;", "Remove the statements with GRANT"),
         ("\restrict k3Y\n" + PG_DUMP, "Paste it into a raw string"),
         (CURRENT_DUMP.replace("REFERENCES public.", "REFERENCES old_"), "delete the foreign key"),
         (CURRENT_DUMP + "\\gexec", "postgres(): statement 1, line 33: the client command"),
         ("SELECT 1 \\ 2", 'statement 1, "SELECT 1 \\ 2", fails: syntax error'),
     ],
     ids=[
-        *("backticks", "auto_increment", "engine", "datetime", "no parent", "owner"),
+        *("backticks", "auto_increment", "engine", "datetime", "no parent", "grant"),
         *("not raw", "no parent in a dump", "psql", "stray backslash"),
     ],
 )
