@@ -316,3 +316,16 @@ def test_run_all_continues_after_an_error_in_a_folded_answer(page, open_chapter)
     page.evaluate(RUN_ALL)
     page.get_by_text("It is 42").wait_for()
     expect(page.get_by_text("ZeroDivisionError").first).not_to_be_visible()
+
+
+@pytest.mark.repeat
+def test_a_link_to_a_former_section_shows_its_anchor(page, open_chapter, clone):
+    cells = ("import labkit", PROSE, PROSE, '<a id="Former-section"></a>It has moved.', PROSE)
+    target = new_notebook(cells=[new_markdown_cell(text) for text in cells], metadata=METADATA)
+    nbformat.write(target, clone / "my-notebooks" / "02.ipynb")
+    open_chapter(new_markdown_cell("[The old link](02.ipynb#Former-section)"))
+    if "/lab/" not in page.url:  # Notebook opens each file in a tab of its own.
+        page.goto(page.url.partition("01.ipynb")[0] + "02.ipynb#Former-section")
+    else:
+        page.get_by_role("link", name="The old link").click()
+    expect(page.get_by_role("paragraph").get_by_text("It has moved.")).to_be_in_viewport()

@@ -44,7 +44,7 @@ def test_at_least_half_of_the_time_is_exercises_and_discussion(agenda):
 def test_the_last_part_is_the_pairs_own_operation(agenda):
     closing = [each for each in from_own_invariant(agenda) if each.id != "checklist-demo"]
     model = ["own-model"] if agenda.id in LONG else []
-    assert [each.id for each in closing] == [OWN_OPERATION[0], *model, *OWN_OPERATION[1:]]
+    assert [each.id for each in closing] == [*OWN_OPERATION[:2], *model, *OWN_OPERATION[2:]]
     assert sum(activity.minutes for activity in closing) >= 25
 
 

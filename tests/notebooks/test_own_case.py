@@ -36,7 +36,7 @@ def test_the_typed_words_lead_to_the_advice_that_is_shown():
     setup, example, *_ = sources(CHAPTER, "code")
     decision = run_cell(f"{setup}\n{example}", "<example>", names := {})
     assert search(typed)[0].id == names["answers"]["recipe"] and not decision.questions
-    assert "```php" in decision._repr_markdown_()
+    assert "```php\n<?php\npublic function claimItem" in decision._repr_markdown_()
     assert decide({})._repr_markdown_() is None
 
 

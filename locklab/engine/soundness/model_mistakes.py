@@ -15,7 +15,6 @@ from __future__ import annotations
 import traceback
 from collections.abc import Iterator
 from dataclasses import replace
-from dataclasses import replace
 
 from locklab.engine.invariants.checks import Checks
 from locklab.engine.invariants.vacuity import CONTENDED, REMOVED, Evidence, data_change, needs_of
