@@ -9,7 +9,7 @@ function claimItem(\PDO $db, int $itemId, int $userId): bool
 }
 
 // if confirm
-/** If claimItem() refuses, this may be the winner's own retry after a lost reply. */
+/** Call this whenever claimItem() refuses, because that may be the winner's own retry. */
 function itemIsTheirs(\PDO $db, int $itemId, int $userId): bool
 {
     // {{own_retry}}

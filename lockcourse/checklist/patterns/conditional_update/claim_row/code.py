@@ -18,7 +18,7 @@ def claim_item(db, item_id, user_id):
 
 # if confirm
 def item_is_theirs(db, item_id, user_id):
-    """If claim_item() refuses, this may be the winner's own retry after a lost reply."""
+    """Call this whenever claim_item() refuses, because that may be the winner's own retry."""
     # {{own_retry}}
     # if sqlite
     sql = "SELECT 1 FROM items WHERE id = %s AND claimed_by = %s"

@@ -20,7 +20,7 @@ def claim_item(item_id, user_id):
 
 # if confirm
 def item_is_theirs(item_id, user_id):
-    """If claim_item() refuses, this may be the winner's own retry after a lost reply."""
+    """Call this whenever claim_item() refuses, because that may be the winner's own retry."""
     # {{own_retry}}
     # {{read_the_claim}}
     with transaction.atomic():
