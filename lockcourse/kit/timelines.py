@@ -7,6 +7,13 @@ from xml.etree import ElementTree
 
 _HEADER_HEIGHT = 44
 _GRID_LINE = re.compile(r"M([\d.]+) ([\d.]+)V.*V([\d.]+)")
+#: The classes of the texts under a worker's steps, including the badge of the decisive step.
+_WORKER_TEXTS = ("label", "result", "strong said")
+#: The largest type that keeps neighbouring labels apart. Python's return values are left out.
+_PROJECTOR_STYLE = (
+    "<style>.label,.result{font-size:15px}.strong.said{font-size:14px}"
+    ".small.quiet:not(.code){display:none}</style>"
+)
 
 
 class Step(NamedTuple):
@@ -42,6 +49,19 @@ def rows(svg: str) -> list[Row]:
         row = by_top.setdefault(top, Row(width, height, top, bottom - top + 6, []))
         row.steps.append(Step(number, x, text))
     return list(by_top.values())
+
+
+def worker_lanes(svg: str) -> Row:
+    """Crop a timeline of one row to its workers, without the lanes of the keys and table rows."""
+    (row,) = rows(svg)
+    texts = ElementTree.fromstring(svg).iterfind(".//{*}text")
+    last = max(float(text.attrib["y"]) for text in texts if text.get("class") in _WORKER_TEXTS)
+    return row._replace(height=last + 8 - row.top)
+
+
+def for_projector(svg: str) -> str:
+    """Enlarge the labels of a timeline's steps."""
+    return svg.replace("</svg>", _PROJECTOR_STYLE + "</svg>")
 
 
 def data_url(svg: str) -> str:

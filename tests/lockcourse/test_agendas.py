@@ -58,7 +58,13 @@ def test_the_whole_arc_remains_if_the_optional_activities_are_skipped(agenda):
 def test_the_room_chooses_only_among_patterns_that_it_has_seen(agenda):
     before = agenda.activities[: ids(agenda).index("patterns")]
     shown = {activity.id for activity in before if not activity.optional}
-    assert {"conditional-update", "pessimistic", "unique"} <= shown
+    assert {"conditional-update", "pessimistic", "parent-row", "unique"} <= shown
+
+
+@each_agenda
+def test_a_longer_ttl_is_tried_as_soon_as_the_correct_lock_has_failed(agenda):
+    names = required_ids(agenda)
+    assert names[names.index("lease-challenge") + 1] == "longer-ttl"
 
 
 @each_agenda
