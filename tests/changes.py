@@ -35,6 +35,7 @@ COVERED_BY: dict[str, set[str]] = {
     "lockcourse/kit/": CHAPTERS | {"packaging"},
     "lockcourse/kit/exercises.toml": {"course"},
     "lockcourse/kit/outlines/": {"course", "workbook"},
+    "lockcourse/php_listings/": CHAPTERS | {"widgets", "packaging"},
     "lockcourse/workbook/progress.toml": CHAPTERS | {"releases"},
     # Every group uses the checker, but they take hours, so CI and the release run the others.
     "locklab/": {"engine"},
@@ -47,6 +48,7 @@ COVERED_BY: dict[str, set[str]] = {
     "locklab/sql/": {"engine", "stores"},
     "locklab/stores/": {"stores"},
     "tests/lockcourse/checklist/patterns/": {"patterns", "checklist", "contract"},
+    "tests/lockcourse/php_listings/": {"course"},
 }
 #: A chapter's notebook, slides, graders, or their tests.
 _CHAPTER_FILE = re.compile(
