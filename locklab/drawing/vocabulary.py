@@ -117,3 +117,7 @@ LEGEND = {
     "time": ("time passes", [("m0-8v16", "time")]),
     "end": ("finished", [("m-8 0h12m0-6v12", "line w@")]),
 }
+
+#: A row whose first column after its foreign keys is a short number, which a stepper shows in large
+#: type. The groups are the columns before it, its name, its value and the columns after it.
+ROW_NUMBER = r"^((?:\w+_id \d+, )*)(\w+) (-?\d{1,6})(?:, (.*))?$"

@@ -5,6 +5,7 @@ import re
 import pytest
 
 from tests.browser.helpers import complaints, notebook
+from tests.project.source import ROOT
 
 pytestmark = pytest.mark.browser
 
@@ -232,3 +233,38 @@ def contains(outer, inner):
         a[start] - 1 <= b[start] and b[start] + b[size] <= a[start] + a[size] + 1
         for start, size in (("x", "width"), ("y", "height"))
     )
+
+
+#: How far the stepper's top is from the bottom of B's lane, and the height of the notebook's panel.
+HEIGHTS = """(stepper) => [
+    Math.max(...[...stepper.querySelectorAll("svg text")].filter((one) => one.textContent === "B")
+        .map((one) => one.getBoundingClientRect().bottom)) - stepper.getBoundingClientRect().top,
+    stepper.closest(".jp-WindowedPanel-outer").clientHeight]"""
+
+
+@pytest.mark.repeat
+@pytest.mark.parametrize(
+    ("challenge", "schedule"),
+    [("hour-naive-lock", "ABABABABAB"), ("hour-release", "AAAtBA"), ("hour-pause", "AAAtBBBBBAA")],
+)
+def test_the_hours_challenges_switch_by_keyboard_and_fit_a_laptop(scheduler, challenge, schedule):
+    opened = scheduler(f"""
+import sys
+sys.path.append({str(ROOT)!r})
+from labkit import be_the_scheduler
+from tests.labkit.test_stepper_language import chapter_stepper
+
+worker, settings = chapter_stepper("one-hour", {challenge!r})
+be_the_scheduler(worker, {schedule!r}, **settings)
+""")
+    opened.page.set_viewport_size({"width": 1366, "height": 768})
+    stepper = opened.page.locator(".ll-stepper")
+    button(opened, "Show PHP").focus()
+    for key, code in (("Enter", "function buy"), ("Space", "def buy")):
+        opened.page.keyboard.press(key)
+        stepper.locator(".ll-code", has_text=code).wait_for()
+        expect_text(opened, "Goal reached")
+        needed, available = stepper.evaluate(HEIGHTS)
+        assert 0 < needed < available
+        rows = stepper.locator(".ll-source .ll-code > div")
+        assert len({row.bounding_box()["height"] for row in rows.all()}) == 1

@@ -67,6 +67,11 @@ def visible_row(step: Step, hidden: Collection[str]) -> Iterator[Row]:
 
 NO_INVARIANT = "There is no invariant to check. Pass one with check=..."
 VIOLATED, REACHED = "Invariant violated:", "Goal reached:"
+_PHP_WORDS = {
+    "returned True": "returned true",
+    "returned False": "returned false",
+    "raised DeadlockDetected": "raised PDOException",
+}
 
 
 def messages(stepper: Stepper) -> list[tuple[str, str]]:
@@ -97,6 +102,13 @@ def describe_step(step: Step) -> str:
         action = action.replace(clock_time(step.at_ms), duration(step.at_ms), 1)
     notes = "".join(f"; {note}" for note in step.notes if note not in step.spoken)
     return shorten_tokens(f"{action}{reply}{notes}.")
+
+
+def in_php_words(text: str) -> str:
+    """Spell a worker's result as PHP does, for a reader who sees its code in PHP."""
+    for python, php in _PHP_WORDS.items():
+        text = text.replace(python, php)
+    return text
 
 
 def score(stepper: Stepper, adjective: str = "failing") -> str:

@@ -19,7 +19,12 @@ _SCALE_MIN = 0.82  # below this, the captions are hard to read
 
 
 def strip(trace: Trace) -> Picture:
-    sheet = _Strip(Story(trace, LOCK_KEYS))
+    return strip_of(Story(trace, LOCK_KEYS))
+
+
+def strip_of(story: Story) -> Picture:
+    """Draw a story, and drop from it the lanes that do not fit."""
+    sheet = _Strip(story)
     sheet.latest_row()
     sheet.legend()
     return sheet.picture(theme="live")
