@@ -92,9 +92,13 @@ def stylesheet() -> str:
     return _read("stepper.css")
 
 
-def stepper_page(title: str, content: str, *, about: str, book: bool) -> str:
-    """Render a self-contained page whose fragment selects a `data-case` element and a schedule."""
-    scripts = f"<style>{stylesheet()}</style>{frame.script(script(_read('addresses.js')))}"
+def stepper_page(title: str, content: str, *, about: str, book: bool, first: str = "") -> str:
+    """Render a self-contained page whose fragment selects a `data-case` element and a schedule.
+
+    Args:
+        first: JavaScript that the stepper depends on.
+    """
+    scripts = f"<style>{stylesheet()}</style>{frame.script(first + script(_read('addresses.js')))}"
     return frame.page(title, content, about=about, root="..", scripts=scripts, book=book)
 
 

@@ -13,6 +13,7 @@ The graph has these fields:
     listings   [workers, lines of HTML] for each distinct program
     places     a worker's [markers, variables, result, what blocks it], where a marker is
                [CURRENT or CALLER, rows of the worker's listing]
+    php        only in a chapter: null, or `listings`, `places` and some `strings` for the PHP view
     strings    the string table
     moves      [notation, worker, is_fault, description], in the checker's tie-breaking order
     steps      [at_ms, command, reply, notes, long description, short description, effects,

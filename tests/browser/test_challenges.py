@@ -1,12 +1,14 @@
 """The rules of the website's stepper, with several on one page as in a chapter."""
 
 import pytest
+from playwright.sync_api import expect
 
 from labkit import shop
 from lockcourse.book import steppers
 from lockcourse.book.widgets import Place
 from lockcourse.site import embedding, frame
 from tests.browser.helpers import complaints
+from tests.labkit.test_stepper_language import chapter_stepper
 from tests.project.source import ROOT
 
 pytestmark = pytest.mark.browser
@@ -40,6 +42,8 @@ def chapter(tmp_path_factory):
             Place("c", "hidden"), buy, ["A A?", "A A~"], hide="server", faults="?~", **checkout
         ),
     ]
+    worker, settings = chapter_stepper("03-outlive-your-lease", "beat-lease")
+    widgets.append(steppers.be_the_scheduler(Place("c", "php"), worker, **settings))
     shared = (ROOT / "lockcourse/book/static/widgets.js").read_text("utf-8")
     scripts = "".join(map(frame.script, (shared, embedding.script(), LISTEN)))
     content = f"<style>{embedding.stylesheet()}</style><h1>Chapter</h1>"
@@ -70,6 +74,7 @@ def test_a_challenge_is_won_and_its_fix_survives_the_attack(page):
     buttons = stepper.locator(".ll-moves button, .ll-tools button")
     places = buttons.evaluate_all(BOXES)
     assert "credit = 100" in stepper.locator(".ll-card").first.inner_text()
+    assert stepper.locator(".ll-number > b").inner_text() == "100"
     assert "Read first." in tap(stepper, "hint")
     assert "3 steps away. Next, choose" in tap(stepper, "hint")
     assert page.evaluate("events") == []
@@ -104,3 +109,42 @@ def test_a_hidden_server_makes_a_lost_request_look_like_a_lost_reply(page):
         assert page.evaluate("events") == ["answered"]
     assert (len(hidden), len(revealed)) == (1, 2)
     assert "(no reply)" in hidden.pop()
+
+
+def test_the_language_switch_keeps_the_schedule_and_the_focus_and_is_saved(page):
+    stepper, other = page.locator("#stepper-php"), page.locator("#stepper-goal")
+    note = other.get_by_text("no PHP version")
+    tap(stepper, "A", "A", "t", "B")
+    expect(stepper.locator(".ll-held")).to_contain_text("B holds the lock")
+    expect(note).to_be_hidden()
+    stepper.get_by_role("button", name="Show PHP").press("Enter")
+    expect(stepper.get_by_role("button", name="Show Python")).to_be_focused()
+    expect(stepper.locator(".ll-code [aria-current]")).to_contain_text(["->get(", "->set("])
+    expect(stepper.locator(".ll-card").first).to_contain_text("$credit = 100")
+    expect(stepper.get_by_text("no PHP version")).to_be_hidden()
+    expect(note).to_be_visible()
+    expect(other.locator("[name=language]")).to_be_hidden()
+    page.keyboard.type("bbbaa")
+    expect(stepper.get_by_role("status")).to_contain_text(["Goal reached"])
+    assert "returned true" in stepper.inner_text() and "True" not in stepper.inner_text()
+    assert page.evaluate("({...localStorage})") == {"locklab:language": "php"}
+    page.reload()
+    expect(stepper.locator(".ll-code")).to_contain_text("function buy(")
+    assert complaints(page) == []
+    tap(stepper, "language")
+    expect(stepper.locator(".ll-code")).to_contain_text("def buy(")
+
+
+@pytest.mark.repeat
+def test_a_database_lock_shows_its_holder_until_the_commit(browser, tmp_path):
+    worker, settings = chapter_stepper("05-let-the-database-decide", "(buy_pessimistic")
+    files = steppers.be_the_scheduler(Place("c", "d"), worker, **settings).files
+    (path := tmp_path / "page.html").write_text(files["steppers/c-d.html"], "utf-8")
+    with browser.new_page() as page:
+        page.goto(f"{path.as_uri()}?language=php")
+        expect(page.locator(".ll-code")).to_contain_text("function buyPessimistic(")
+        page.get_by_role("button", name="Restart").press("Enter")
+        page.keyboard.type("aa")
+        expect(page.locator(".ll-held")).to_contain_text("A holds a database lock")
+        page.keyboard.type("aa")
+        expect(page.locator(".ll-held")).to_have_count(0)

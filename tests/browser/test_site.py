@@ -178,7 +178,9 @@ def random_schedule(graph, seed):
 
 def assert_same(stepper, seen):
     assert seen["rows"] == [list(row) for row in rows(stepper.trace)]
-    assert seen["stored"] == [list(row) for row in store_rows(stepper.contents)]
+    assert [row[:3] for row in seen["stored"]] == [
+        list(row) for row in store_rows(stepper.contents)
+    ]
     assert seen["message"] == (page.describe_last_step(stepper) if stepper.trace.steps else "")
     assert seen["score"] == page.score(stepper)
     assert page.hint(stepper).startswith(seen["hint"])

@@ -7,7 +7,7 @@
      locklab:prediction:KEY                                  the value of the chosen answer
      locklab:quiz:TITLE                                      "yes", or the number of the faulty line
      locklab:quiz:KEY:LANGUAGE                               the same in a practice round, for "php" or "python"
-     locklab:language                                        the language of the practice rounds
+     locklab:language                                        "php" or "python", for the steppers and the practice rounds
      locklab:checklist                                       the fragment of a link to decide.html
 
    cell-draft.js keeps edited code under locklab:code:, and backup.js exports all of it.
@@ -75,6 +75,35 @@ const labSaved = new (class {
       this.#hasFailed = true;
       return null;
     }
+  }
+})();
+
+/* The language in which the reader sees steppers and practice rounds. Exercises are always in Python.
+   A link can choose it with ?language=php, and otherwise it starts as that of the checklist's stack. */
+const labLanguage = new (class {
+  #languages = ["php", "python"];
+  #phpStacks = ["laravel", "symfony", "php"]; // the checklist's values for stack_framework
+
+  constructor() {
+    const linked = new URLSearchParams(location.search).get("language")?.toLowerCase();
+    if (this.#languages.includes(linked)) labSaved.set("language", linked);
+  }
+
+  get current() {
+    if (this.#languages.includes(labSaved.get("language"))) return labSaved.get("language");
+    try {
+      return this.#phpStacks.includes(JSON.parse(localStorage.getItem("lock-lab-stack")).stack_framework) ? "php" : "python";
+    } catch {
+      return "python"; // no stack has been saved
+    }
+  }
+
+  choose(language) {
+    labSaved.set("language", language);
+    const address = new URL(location);
+    if (!address.searchParams.has("language")) return;
+    address.searchParams.set("language", language); // or a reload would undo the choice
+    history.replaceState(null, "", address);
   }
 })();
 

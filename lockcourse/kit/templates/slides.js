@@ -12,7 +12,7 @@ class SlideTimeline extends Timeline {
 /* Widths to try for a timeline, in its own units. A narrow one wraps, and a wide one is small. */
 const TIMELINE_WIDTHS = [640, 720, 800, 880, 960, 1040, 1120, 1200, 1300];
 /* Font sizes to try for a stepper's code, in pixels. */
-const CODE_SIZES = [30, 28, 26, 24, 23, 22, 21, 20];
+const CODE_SIZES = [30, 28, 26, 24, 23, 22, 21, 20, 19, 18];
 /* F and the other letters keep their meaning in reveal.js, so faults have only buttons. */
 const STEP_KEYS = { a: "A", b: "B", c: "C", t: "t" };
 
@@ -40,6 +40,8 @@ class SlideStepper extends LabStepper {
     return true;
   }
 
+  followLanguage() {} // language.js calls `showLanguage` instead
+
   key() {} // the deck calls `press` instead
 
   show(message) {
@@ -53,8 +55,8 @@ class SlideStepper extends LabStepper {
   }
 
   /* Leave out Lua scripts, in which no worker ever stops, and the empty line above each. */
-  build() {
-    super.build();
+  buildListings() {
+    super.buildListings();
     for (const { rows } of this.panes) {
       let inScript = false;
       rows.forEach((row, index) => {

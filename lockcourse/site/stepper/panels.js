@@ -123,13 +123,32 @@ function variablesCard(walk, worker) {
     variables.length || note ? "" : createElement("small", {}, "No variables to show."));
 }
 
-function dataCard(walk) {
-  const entries = walk.store.map(([key, value, expiry]) => {
+const largeNumber = (digits, ...label) =>
+  createElement("div", { class: "ll-number" }, createElement("span", {}, ...label), " ", createElement("b", {}, digits));
+
+/* The stored values, with numbers in large type, and then each lock in its holder's colour, as in panels.py. */
+function dataCard(walk, hidden) {
+  const story = new Story(walk), leases = new Map(story.leases), values = [], locks = [];
+  for (const [name, text, expiry, key] of walk.store) {
     const [expiresAt] = /\d+/.exec(expiry) ?? [];
-    return assignment(key, value, expiresAt ? createElement("small", {}, `TTL ${duration(expiresAt - walk.nowMs)}`) : "");
-  });
-  return createElement("div", { class: "ll-card ll-data" }, createElement("b", {}, "Stored data"),
-    ...entries, entries.length ? "" : createElement("small", {}, "Nothing is stored."));
+    const ttl = expiresAt ? createElement("small", {}, `TTL ${duration(expiresAt - walk.nowMs)}`) : "";
+    const row = name.endsWith(")") && new RegExp(CONSTANTS.ROW_NUMBER).exec(text); // as in "customers (id 1)"
+    if (leases.has(key)) locks.push([leases.get(key).at(-1).workers, "the lock", assignment(name, text, ttl)]);
+    else if (row) {
+      const [, before, column, digits, after = ""] = row, others = (before + after).replace(/, $/, "");
+      values.push(largeNumber(digits, column, createElement("small", {}, name), createElement("small", {}, others)));
+    } else values.push(/^-?\d{1,6}$/.test(text) ? largeNumber(text, name, ttl) : assignment(name, text, ttl));
+  }
+  for (const [key, spans] of story.rowLocks) {
+    for (const { workers } of spans.filter(({ end }) => end === null)) {
+      locks.push([workers, "a database lock", createElement("div", { class: "ll-value" }, key.replace(/^.*?\./, ""))]);
+    }
+  }
+  const held = locks.map(([holder, kind, entry]) => (holder && !hidden.includes(holder)
+    ? createElement("div", { class: "ll-held", style: `--worker:${colourOf(walk, holder)}` }, createElement("b", {}, `${holder} holds ${kind}`), entry)
+    : entry));
+  return createElement("div", { class: "ll-data", role: "group", "aria-label": "Stored data" },
+    ...values, ...held, values.length + held.length ? "" : createElement("small", {}, "Nothing is stored."));
 }
 
 function traceTable(steps) {

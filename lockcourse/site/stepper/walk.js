@@ -12,17 +12,21 @@ class Walk {
     this.graph = graph;
     this.history = [];
     this.undone = [];
+    this.wantsPhp = false;
   }
 
+  get isPhp() { return this.wantsPhp && Boolean(this.graph.php); }
+  /* The listings and places of the language that is shown. */
+  get code() { return this.isPhp ? this.graph.php : this.graph; }
   get node() { return this.history.length ? this.history.at(-1)[2] : 0; }
   get options() { return this.graph.nodes[this.node][2]; }
   get schedule() { return this.history.map((option) => this.move(option)).join(" "); }
   get store() {
     const rows = this.graph.stores[this.graph.nodes[this.node][0]];
-    return rows.map(([, , expiry, name, text]) => [name, text, expiry].map((index) => this.string(index)));
+    return rows.map(([key, , expiry, name, text]) => [name, text, expiry, key].map((index) => this.string(index)));
   }
 
-  string(index) { return this.graph.strings[index]; }
+  string(index) { return this.code.strings[index] ?? this.graph.strings[index]; }
   decode(value) { return Array.isArray(value) ? value.map((item) => this.decode(item)) : this.string(value); }
   move(option) { return this.graph.moves[option[0]][0]; }
   worker(option) { return this.graph.moves[option[0]][1]; }
@@ -56,7 +60,7 @@ class Walk {
 
   /* Where a worker is in its code. Once it has ended, the variables are those before its last step. */
   place(worker) {
-    const { nodes, places, workers } = this.graph, visited = [0, ...this.history.map((option) => option[2])];
+    const { nodes, workers } = this.graph, { places } = this.code, visited = [0, ...this.history.map((option) => option[2])];
     const trail = visited.map((node) => places[nodes[node][5][workers.indexOf(worker)]]);
     const [markers, , result, blockedUntil] = trail.at(-1);
     const [, variables = []] = trail.findLast(([earlierMarkers]) => earlierMarkers.length) ?? [];
