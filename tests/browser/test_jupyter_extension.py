@@ -119,6 +119,76 @@ def test_shift_enter_shows_the_text_below_a_tall_output_before_moving_on(page, o
     expect(page.locator(".jp-Cell:focus")).to_contain_text("The conclusion.")
 
 
+def run_from_the_menu(page, label="Run All Cells"):
+    page.get_by_role("menuitem", name="Run", exact=True).click()
+    page.get_by_role("menu").get_by_text(label).first.click()
+    if label.startswith("Restart"):
+        page.get_by_role("button", name="Confirm Kernel Restart").click()
+
+
+def long_chapter(last="print('The last output')"):
+    """The reader's place is between outputs that will be taller than the window."""
+    tall = "import labkit\nprint('line\\n' * 80)"
+    texts = PROSE, "The reader's place.", PROSE
+    return [new_code_cell(tall), *map(new_markdown_cell, texts), *map(new_code_cell, (tall, last))]
+
+
+@pytest.mark.parametrize(
+    "label",
+    ["Run All Cells", pytest.param("Restart Kernel and Run All Cells", marks=pytest.mark.repeat)],
+)
+def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chapter, label):
+    open_chapter(*long_chapter("1 / 0"))
+    place = page.get_by_role("paragraph").filter(has_text="The reader's place.")
+    place.click()
+    place.evaluate("node => node.scrollIntoView({block: 'center'})")
+    top = place.bounding_box()["y"]
+    run_from_the_menu(page, label)
+    page.get_by_role("alert").get_by_text("A cell failed with ZeroDivisionError").wait_for()
+    page.wait_for_function(
+        f"node => Math.abs(node.getBoundingClientRect().y - {top}) < 3", arg=place.element_handle()
+    )
+    expect(page.locator(".jp-Cell.jp-mod-active")).to_contain_text("The reader's place.")
+
+    page.get_by_role("button", name="Show the cell").press("Enter")
+    expect(page.get_by_text("division by zero")).to_be_in_viewport()
+
+
+@pytest.mark.repeat
+def test_a_failure_in_a_folded_answer_can_be_shown(page, open_chapter):
+    cells = [
+        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
+        new_code_cell("1 / 0"),
+        new_markdown_cell(f"The walk-through.\n\n{END}"),
+    ]
+    open_chapter(*nbformat.from_dict(fold_answers(cells)))
+    run_from_the_menu(page)
+    page.get_by_role("button", name="Show the cell").click()
+    expect(page.get_by_text("division by zero")).to_be_in_viewport()
+
+
+@pytest.mark.repeat
+def test_run_all_stays_at_the_top_until_the_reader_scrolls(page, open_chapter):
+    open_chapter(*long_chapter())
+    run_from_the_menu(page)
+    page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
+    first = page.locator(".jp-InputArea").first
+    expect(first).to_be_in_viewport()
+    first.hover()
+    page.mouse.wheel(0, 2000)
+    expect(first).not_to_be_in_viewport()
+    expect(page.get_by_text("A cell failed")).to_have_count(0)
+
+
+@pytest.mark.repeat
+def test_an_error_in_the_extension_does_not_stop_run_all(page, open_chapter):
+    open_chapter(*long_chapter())
+    page.evaluate("() => { Array.prototype.findLast = () => { throw new Error('broken'); }; }")
+    with page.expect_console_message(lambda message: "extension failed" in message.text):
+        page.evaluate(RUN_ALL)
+    page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
+
+
 @pytest.fixture
 def run_from_the_hour(page, open_chapter):
     """Join the hour's setup and these cells into one folded cell, and run it with Shift+Enter."""
@@ -157,6 +227,19 @@ def test_the_decisive_step_of_a_won_challenge_is_in_view(page, run_from_the_hour
     page.keyboard.press("Enter")
     page.get_by_text("That took 10 steps").wait_for()
     expect(page.locator("svg text", has_text="overwrites A's write")).to_be_in_viewport(ratio=0.99)
+
+
+def test_the_lease_picture_follows_a_slider_that_is_still_held(page, run_from_the_hour):
+    run_from_the_hour("sliders")
+    picture = page.locator(".ll-lease svg[role=img]")
+    before = picture.text_content()
+    handle = page.get_by_role("slider").first
+    handle.hover()
+    page.mouse.down()
+    box = handle.bounding_box()
+    page.mouse.move(box["x"] + 200, box["y"], steps=5)
+    expect(picture).not_to_have_text(before)
+    page.mouse.up()
 
 
 @pytest.mark.repeat
