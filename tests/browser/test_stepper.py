@@ -201,7 +201,7 @@ def test_controls_source_and_timeline_fit_a_laptop_screen(scheduler):
         widget.evaluate("widget => widget.scrollIntoView()")
         assert "Error:" not in widget.inner_text()
         assert contains(page.locator(".jp-WindowedPanel-outer:visible"), widget), name
-        for part in widget.locator("button, svg, .ll-source, .ll-data").all():
+        for part in widget.locator("button:visible, svg, .ll-source, .ll-data").all():
             assert contains(widget, part), name
         for code in widget.locator(".ll-code").all():
             current = code.locator("[aria-current]").all()

@@ -11,8 +11,8 @@ class SlideTimeline extends Timeline {
 
 /* Widths to try for a timeline, in its own units. A narrow one wraps, and a wide one is small. */
 const TIMELINE_WIDTHS = [640, 720, 800, 880, 960, 1040, 1120, 1200, 1300];
-/* Font sizes to try for a stepper's code, in pixels. */
-const CODE_SIZES = [30, 28, 26, 24, 23, 22, 21, 20, 19, 18];
+/* Font sizes to try for a stepper's code, in pixels. Only the longest PHP needs less than 20. */
+const CODE_SIZES = [30, 28, 26, 24, 23, 22, 21, 20, 19, 18, 16];
 /* F and the other letters keep their meaning in reveal.js, so faults have only buttons. */
 const STEP_KEYS = { a: "A", b: "B", c: "C", t: "t" };
 
@@ -75,6 +75,7 @@ class SlideStepper extends LabStepper {
     this.classList.add("measuring");
     CODE_SIZES.find((size) => {
       this.style.setProperty("--code-size", `${size}px`);
+      this.style.setProperty("--code-leading", size < 18 ? 1.1 : 1.2);
       return this.panes.every(fits);
     });
     this.classList.remove("measuring");
