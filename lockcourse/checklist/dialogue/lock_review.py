@@ -1,6 +1,6 @@
 """The review of an existing lock: `locklab decide --review`."""
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 
 from lockcourse.checklist.dialogue.prompts import DONT_KNOW, Command, Prompts
@@ -26,29 +26,37 @@ _ROW_LOCK = "row_lock"
 
 
 def review_lock(
-    prompts: Prompts, interactive: bool, description: str = "", cost: str = UNKNOWN
+    prompts: Prompts,
+    interactive: bool,
+    description: str = "",
+    cost: str = UNKNOWN,
+    rejected: Collection[str] = (),
 ) -> dict[str, str]:
     """Review a lock. Return the answers with which the checklist continues, if it does.
 
     A script gets the six questions and nothing else, unless it asks to start from its library.
-    A person is not asked for a `cost` that they have already given.
+    A person is not asked for a `cost` that they have already given, or offered a `rejected` recipe.
     """
     answers = _interview(prompts, interactive, cost if interactive else UNKNOWN)
     if RECIPE in answers:
         return _row_lock(interactive)
     if "lock" in answers:
-        return show_review(prompts, answers, description, interactive)
+        return show_review(prompts, answers, description, interactive, rejected)
     prompts.say("\n" + documents.review_text(review_view(answers)))
     return {}
 
 
 def show_review(
-    prompts: Prompts, answers: Mapping[str, str], description: str = "", interactive: bool = False
+    prompts: Prompts,
+    answers: Mapping[str, str],
+    description: str = "",
+    interactive: bool = False,
+    rejected: Collection[str] = (),
 ) -> dict[str, str]:
     """Show a review's result and its menu. Return what `review_lock` does."""
     view = review_view(answers)
     prompts.say("\n" + documents.review_text(view))
-    while (choice := _next_action(prompts, view)) not in ("q", "b"):
+    while (choice := _next_action(prompts, view, rejected)) not in ("q", "b"):
         if choice == "other" and interactive:
             _open_cause(prompts, view)
         elif choice == "other":
@@ -67,7 +75,7 @@ def show_review(
     again = _interview(prompts, from_library=True)
     if RECIPE in again:
         return _row_lock(interactive)
-    return show_review(prompts, again, description, interactive)
+    return show_review(prompts, again, description, interactive, rejected)
 
 
 def _row_lock(interactive: bool) -> dict[str, str]:
@@ -124,7 +132,7 @@ def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str], cost:
     return prompts.choose(f"{question.question}\n{why}", options, default=default)
 
 
-def _next_action(prompts: Prompts, view: View) -> str:
+def _next_action(prompts: Prompts, view: View, rejected: Collection[str]) -> str:
     texts = opening().texts
     options = {"q": "Finish", "s": "Save the review", "copy": strings()["brief"]["label"]}
     other = {"other": "Show the other causes"} if "other" in view["sections"] else {}
@@ -134,6 +142,7 @@ def _next_action(prompts: Prompts, view: View) -> str:
     last = {key for cost in opening().costs.values() for key in cost.more_recipes}
     of_causes = [one["recipe"] for one in view["sections"].get("likely", []) if one["recipe"]]
     keys = sorted([*view["recipes"], *of_causes, NO_RECIPE], key=lambda key: key in last)
+    keys = [key for key in keys if key not in rejected]
     for key in keys:
         options[key] = texts["another"] if key == NO_RECIPE else catalogue().recipes[key].symptom
     headings = {keys[0]: f"{texts['design']}:"}

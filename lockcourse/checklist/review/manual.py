@@ -5,7 +5,7 @@ The page has each cause in words that suit any library, and leaves the rest to t
 
 from dataclasses import asdict
 
-from lockcourse.checklist.review.documents import finding_markdown
+from lockcourse.checklist.review.documents import checks_markdown, finding_markdown
 from lockcourse.checklist.review.loading import causes, opening
 from lockcourse.checklist.review.result import ANY_LOCK
 from lockcourse.checklist.view.markdown import join_blocks
@@ -14,7 +14,8 @@ _INTRODUCTION = """\
 # Why did my lock fail?
 
 Find what you see in the table, and check its causes in order. For the code and the exact steps, \
-open [the review of your library](#the-fix-in-your-library).
+open [the review of your library](#the-fix-in-your-library). If no cause fits, \
+[watch the lock](#watch).
 
 **If an overlap does lasting damage, these fixes only make it rarer.** Even a correct lock can \
 expire while its holder still works, so [choose a design](checklist.md) that protects the data. \
@@ -57,7 +58,7 @@ def page() -> str:
     for cause in causes().values():
         blocks += [f'<a id="{cause.id}"></a>', f"## {cause.title}"]
         blocks += finding_markdown(asdict(cause))
-    return join_blocks([*blocks, _SHARED_STEPS])
+    return join_blocks([*blocks, '<a id="watch"></a>', *checks_markdown(), _SHARED_STEPS])
 
 
 def _symptoms() -> str:

@@ -1,0 +1,43 @@
+"""The page's checks for a failed lock, and what it does with a result that did not fit."""
+
+from collections.abc import Callable
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from lockcourse.checklist.review.documents import checks
+from lockcourse.checklist.view.strings import strings
+from tests.browser import test_decision_page
+from tests.browser.test_decision_page import press
+
+pytestmark = pytest.mark.browser
+visit = test_decision_page.visit
+Visit = Callable[..., Page]
+STACK = "stack_framework=laravel&stack_database=mysql&stack_redis=yes"
+DEADLOCK = f"recipe=deadlock_found&deadlock_found.work=database&{STACK}"
+
+
+def test_the_checks_follow_the_likely_causes(visit: Visit) -> None:
+    page = visit("view=gaps&review=lock:laravel_job,symptom:stuck,cost:waste")
+    steps = page.locator("ol.gaps + h2 + ul > li")
+    expect(steps).to_have_text([check.replace("`", "") for check in checks()])
+    expect(visit("view=gaps&review=lock:laravel_job").get_by_text("watch the lock")).to_have_count(
+        0
+    )
+
+
+def test_the_name_of_a_row_lock_puts_the_review_first(visit: Visit) -> None:
+    page = visit()
+    page.get_by_role("textbox").fill("SELECT FOR UPDATE returns nothing but the row exists")
+    expect(page.locator(".hits button").first).to_contain_text(strings()["review_link"])
+
+
+def test_the_check_of_a_row_lock_replaces_an_only_result(visit: Visit) -> None:
+    page = visit(DEADLOCK)
+    press(page, "We already lock rows")
+    expect(page.locator("h1")).to_contain_text("Lock an existing row")
+    expect(page.locator(".other-fix")).to_have_count(0)
+    press(page, "← Back")
+    expect(page.locator("h1")).to_contain_text("Lock rows in one order")
+    press(visit(f"{DEADLOCK}&also=recipe%3Dcache_stampede"), "We already lock rows")
+    expect(page.locator(".other-fix")).to_have_count(2)
