@@ -37,7 +37,7 @@ function getAccessToken(
         }
         $requestedAt = time();
         $response = $refresh($tokens->refresh_token); // Your call to the provider.
-        return saveTokens($db, $accountId, $response, $requestedAt); // Both tokens and the expiry.
+        return saveTokens($db, $tokens, $response, $requestedAt); // Both tokens and the expiry.
     });
 }
 
@@ -51,19 +51,27 @@ function readTokens(\PDO $db, string $select, int $accountId): object
     if (count($rows) !== 1) {
         throw new \RuntimeException("Account $accountId needs exactly one row of tokens.");
     }
-    if (filter_var($rows[0]->expires_at, FILTER_VALIDATE_INT) === false) {
-        throw new \RuntimeException('expires_at must be a BIGINT that holds a Unix time or 0.');
-    }
     return $rows[0];
+}
+
+/** A date without a time zone is in PHP's default one. */
+function expiryOf(object $tokens): int
+{
+    $stored = $tokens->expires_at;
+    $time = is_numeric($stored) ? (int) $stored : strtotime($stored ?? '');
+    if ($time === false) { // NULL does not show which of the two the column can store.
+        throw new \RuntimeException('expires_at must hold a date or a Unix time, even a past one.');
+    }
+    return $time;
 }
 
 function isUsable(object $tokens, ?string $rejected): bool
 {
-    return $tokens->expires_at > time() + EXPIRY_MARGIN_SECONDS
+    return expiryOf($tokens) > time() + EXPIRY_MARGIN_SECONDS
         && $tokens->access_token !== $rejected;
 }
 
-function saveTokens(\PDO $db, int $accountId, mixed $response, int $requestedAt): string
+function saveTokens(\PDO $db, object $old, mixed $response, int $requestedAt): string
 {
     $response = $response instanceof \stdClass ? (array) $response : $response;
     if (empty($response['access_token'])) {
@@ -71,11 +79,18 @@ function saveTokens(\PDO $db, int $accountId, mixed $response, int $requestedAt)
     }
     // OAuth makes refresh_token and expires_in optional. Use your provider's default lifetime.
     $expiresAt = $requestedAt + (int) ($response['expires_in'] ?? 300);
+    if (!is_numeric($old->expires_at)) {
+        // if postgresql
+        $expiresAt = date('c', $expiresAt);
+        // else
+        $expiresAt = date('Y-m-d H:i:s', $expiresAt);
+        // endif
+    }
     $refreshToken = empty($response['refresh_token']) ? null : $response['refresh_token'];
     $db->prepare(
         'UPDATE oauth_tokens
          SET access_token = ?, refresh_token = COALESCE(?, refresh_token), expires_at = ?
          WHERE account_id = ?'
-    )->execute([$response['access_token'], $refreshToken, $expiresAt, $accountId]);
+    )->execute([$response['access_token'], $refreshToken, $expiresAt, $old->account_id]);
     return $response['access_token'];
 }

@@ -1,5 +1,6 @@
 import time
 from contextlib import closing
+from datetime import UTC, datetime
 
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
@@ -18,7 +19,7 @@ def get_access_token(db, account_id, refresh, rejected=None):
         "SELECT access_token, refresh_token, expires_at FROM oauth_tokens WHERE account_id = %s"
     )
     with closing(db.cursor()) as cursor:
-        access_token, _, is_usable = read_tokens(cursor, select, account_id, rejected)
+        access_token, _, _, is_usable = read_tokens(cursor, select, account_id, rejected)
     if is_usable:
         return access_token
     with transaction(db) as cursor:  # Commits before the caller gets the token.
@@ -31,12 +32,14 @@ def get_access_token(db, account_id, refresh, rejected=None):
         )
         # endif
         # A token is usable unless it is about to expire, or the API has just `rejected` it.
-        access_token, refresh_token, is_usable = read_tokens(cursor, select, account_id, rejected)
+        access_token, refresh_token, has_dates, is_usable = read_tokens(
+            cursor, select, account_id, rejected
+        )
         if is_usable:
             return access_token  # Another worker refreshed it while we waited for the lock.
         requested_at = int(time.time())
         response = refresh(refresh_token)  # Your call to the provider.
-        save_tokens(cursor, account_id, response, requested_at)  # Both tokens and the expiry.
+        save_tokens(cursor, account_id, response, requested_at, has_dates)  # With the expiry.
         return response["access_token"]
 
 
@@ -48,17 +51,26 @@ def read_tokens(cursor, select, account_id, rejected):
     if len(rows) != 1:
         raise LookupError(f"Account {account_id} needs exactly one row of tokens.")
     access_token, refresh_token, expires_at = rows[0]
-    if not isinstance(expires_at, int):
-        raise TypeError("expires_at must be a BIGINT that holds a Unix time or 0.")
+    if expires_at is None:  # This does not show which of the two the column can store.
+        raise TypeError("expires_at must hold a date or a Unix time, even a past one.")
+    if has_dates := not isinstance(expires_at, int):
+        moment = datetime.fromisoformat(str(expires_at))  # Without a time zone, it must be in UTC.
+        expires_at = moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()
     is_usable = expires_at > time.time() + EXPIRY_MARGIN_SECONDS and access_token != rejected
-    return access_token, refresh_token, is_usable
+    return access_token, refresh_token, has_dates, is_usable
 
 
-def save_tokens(cursor, account_id, response, requested_at):
+def save_tokens(cursor, account_id, response, requested_at, has_dates):
     if not response or not response.get("access_token"):
         raise RuntimeError("The provider returned no access token.")
     # OAuth makes refresh_token and expires_in optional. Use your provider's default lifetime.
     expires_at = requested_at + int(response.get("expires_in") or 300)
+    if has_dates:
+        # if postgresql
+        expires_at = datetime.fromtimestamp(expires_at, UTC).isoformat()
+        # else
+        expires_at = datetime.fromtimestamp(expires_at, UTC).strftime("%Y-%m-%d %H:%M:%S")
+        # endif
     cursor.execute(
         "UPDATE oauth_tokens SET access_token = %s,"
         " refresh_token = COALESCE(%s, refresh_token), expires_at = %s WHERE account_id = %s",

@@ -14,14 +14,15 @@ function getAccessToken(int $accountId, callable $refresh, ?string $rejected = n
     $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
     throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     $row = OauthToken::onWriteConnection()->where('account_id', $accountId);
-    $isUsable = fn ($tokens) => $tokens->access_token !== $rejected
-        && $tokens->expires_at > now()->timestamp + EXPIRY_MARGIN_SECONDS;
+    $isUsable = fn ($tokens) => expiryOf($tokens) > now()->timestamp + EXPIRY_MARGIN_SECONDS
+        && $tokens->access_token !== $rejected;
     if ($isUsable($tokens = readTokens($row))) {
         return $tokens->access_token;
     }
     return DB::transaction(function () use ($row, $isUsable, $refresh) {
         // if sqlite
-        $row->increment('expires_at', 0); // Other workers wait here for SQLite's write lock.
+        // Other workers wait here for SQLite's write lock.
+        $row->update(['expires_at' => DB::raw('expires_at')]);
         $tokens = readTokens($row);
         // else
         $tokens = readTokens($row->lockForUpdate()); // Other workers wait here.
@@ -40,12 +41,17 @@ function readTokens(Builder $row): OauthToken
 {
     $found = $row->get();
     throw_if($found->count() !== 1, 'Each account_id needs exactly one row of tokens.');
-    $tokens = $found->first();
-    throw_unless(
-        is_numeric($tokens->getRawOriginal('expires_at')) && is_numeric($tokens->expires_at),
-        'expires_at must be a BIGINT that holds a Unix time or 0, without a date cast.',
-    );
-    return $tokens;
+    return $found->first();
+}
+
+/** This ignores casts. A date without a time zone is in the application's. */
+function expiryOf(OauthToken $tokens): int
+{
+    $stored = $tokens->getRawOriginal('expires_at');
+    $time = is_numeric($stored) ? (int) $stored : strtotime($stored ?? '');
+    // NULL does not show which of the two the column can store.
+    throw_if($time === false, 'expires_at must hold a date or a Unix time, even a past one.');
+    return $time;
 }
 
 function saveTokens(Builder $row, OauthToken $tokens, mixed $response, int $requestedAt): void
@@ -53,11 +59,19 @@ function saveTokens(Builder $row, OauthToken $tokens, mixed $response, int $requ
     $response = $response instanceof \stdClass ? (array) $response : $response;
     throw_if(empty($response['access_token']), 'The provider returned no access token.');
     // OAuth makes refresh_token and expires_in optional. Use your provider's default lifetime.
+    $expiresAt = $requestedAt + (int) ($response['expires_in'] ?? 300);
+    if (!is_numeric($tokens->getRawOriginal('expires_at'))) {
+        // if postgresql
+        $expiresAt = date('c', $expiresAt);
+        // else
+        $expiresAt = date('Y-m-d H:i:s', $expiresAt);
+        // endif
+    }
     $changes = [
         'access_token' => $response['access_token'],
         'refresh_token' => ($response['refresh_token'] ?? null) ?: $tokens->refresh_token,
-        'expires_at' => $requestedAt + (int) ($response['expires_in'] ?? 300),
     ];
     // This applies casts such as `encrypted`. Unlike save(), no listener can cancel it.
-    $row->update(Arr::only($tokens->forceFill($changes)->getAttributes(), array_keys($changes)));
+    $changes = Arr::only($tokens->forceFill($changes)->getAttributes(), array_keys($changes));
+    $row->update($changes + ['expires_at' => $expiresAt]);
 }

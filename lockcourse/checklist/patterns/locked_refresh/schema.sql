@@ -3,5 +3,5 @@ CREATE TABLE oauth_tokens (
     account_id BIGINT PRIMARY KEY,
     access_token TEXT NOT NULL,
     refresh_token TEXT NOT NULL,
-    expires_at BIGINT NOT NULL -- Unix time, not a TIMESTAMP
+    expires_at BIGINT NOT NULL -- Unix time. A column of dates also works.
 );

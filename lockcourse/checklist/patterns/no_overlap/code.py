@@ -6,6 +6,8 @@ import time
 from contextlib import closing
 
 # endif
+from datetime import UTC
+
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 # if hold
@@ -16,7 +18,9 @@ HOLD_SECONDS = 900  # Longer than the payment page stays valid.
 def book_room(db, booking_id, room_id, start, end, on_booked=None):
     """Return False if the period is taken. `on_booked()` runs in a new booking's transaction."""
     # {{once_in_callback}}
-    if start >= end:  # Both are Unix seconds.
+    # Pass dates for DATETIME columns, whose rows must be in UTC, or Unix seconds for integers.
+    start, end = as_stored(start), as_stored(end)
+    if start >= end:
         raise ValueError("The booking must end after it starts.")
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
@@ -35,19 +39,19 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
         # if hold
         cursor.execute(
-            "SELECT 1 FROM bookings WHERE id = %s AND cancelled_at IS NOT NULL", (booking_id,)
+            "SELECT 1 FROM bookings WHERE token = %s AND cancelled_at IS NOT NULL", (booking_id,)
         )
         if cursor.fetchone():
             return False  # This form was resubmitted after its hold was cancelled.
         # endif
         cursor.execute(  # This waits for an overlapping booking that is not committed yet.
-            "INSERT INTO bookings (id, room_id, starts_at, ends_at) VALUES (%s, %s, %s, %s)"
+            "INSERT INTO bookings (token, room_id, starts_at, ends_at) VALUES (%s, %s, %s, %s)"
             " ON CONFLICT ON CONSTRAINT bookings_no_overlap DO NOTHING",
             (booking_id, room_id, start, end),
         )
         if cursor.rowcount == 0:  # The period is taken, unless this is a retry.
             cursor.execute(
-                "SELECT 1 FROM bookings WHERE id = %s AND room_id = %s"
+                "SELECT 1 FROM bookings WHERE token = %s AND room_id = %s"
                 " AND starts_at = %s AND ends_at = %s AND cancelled_at IS NULL",
                 (booking_id, room_id, start, end),
             )
@@ -63,7 +67,7 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
         if cursor.fetchone() is None:
             raise LookupError("No such room.")
         cursor.execute(
-            "SELECT (id = %s AND starts_at = %s AND ends_at = %s) AS is_retry FROM bookings"
+            "SELECT (token = %s AND starts_at = %s AND ends_at = %s) AS is_retry FROM bookings"
             " WHERE room_id = %s AND starts_at < %s AND ends_at > %s"
             " AND cancelled_at IS NULL LIMIT 1",
             (booking_id, start, end, room_id, end, start),
@@ -72,43 +76,62 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
             return bool(overlap[0])  # Rejected, unless it is this same booking.
         # if hold
         cursor.execute(
-            "SELECT 1 FROM bookings WHERE id = %s AND cancelled_at IS NOT NULL", (booking_id,)
+            "SELECT 1 FROM bookings WHERE token = %s AND cancelled_at IS NOT NULL", (booking_id,)
         )
         if cursor.fetchone():
             return False  # This form was resubmitted after its hold was cancelled.
         # endif
         cursor.execute(
-            "INSERT INTO bookings (id, room_id, starts_at, ends_at) VALUES (%s, %s, %s, %s)",
+            "INSERT INTO bookings (token, room_id, starts_at, ends_at) VALUES (%s, %s, %s, %s)",
             (booking_id, room_id, start, end),
         )
         # endif
         # if hold
-        deadline = int(time.time()) + HOLD_SECONDS
-        cursor.execute("UPDATE bookings SET held_until = %s WHERE id = %s", (deadline, booking_id))
+        until = int(time.time()) + HOLD_SECONDS
+        cursor.execute("UPDATE bookings SET held_until = %s WHERE token = %s", (until, booking_id))
         # endif
-        # A DATETIME column can accept a Unix time and then compare it wrongly.
-        cursor.execute("SELECT MAX(ends_at) FROM bookings WHERE room_id = %s", (room_id,))
-        if not isinstance(cursor.fetchone()[0], int):
-            raise TypeError("starts_at and ends_at must be integer columns.")
+        require_same_kind_of_time(cursor, room_id, end)
         if on_booked and on_booked() is False:
             raise RuntimeError("The booking was not saved.")
         return True
 
 
-# if hold
 # supporting code
+def as_stored(moment):
+    """A DATETIME column has no time zone, so convert to UTC if `moment` has one."""
+    if isinstance(moment, int | float):
+        return moment
+    if getattr(moment, "tzinfo", None):
+        moment = moment.astimezone(UTC)
+    # if postgresql
+    return moment.strftime("%Y-%m-%d %H:%M:%S%z")
+    # elif sqlite
+    return moment.strftime("%Y-%m-%d %H:%M:%S")  # SQLite compares text, so all rows need this form.
+    # else
+    return moment.strftime("%Y-%m-%d %H:%M:%S")
+    # endif
+
+
+def require_same_kind_of_time(cursor, room_id, end):
+    # A column can accept the wrong kind of time and then compare it wrongly.
+    cursor.execute("SELECT MIN(ends_at), MAX(ends_at) FROM bookings WHERE room_id = %s", (room_id,))
+    if len({isinstance(one, int | float) for one in (end, *cursor.fetchone())}) > 1:
+        raise TypeError("Pass dates, or Unix seconds for integer columns.")
+
+
+# if hold
 def confirm_booking(db, booking_id, save):
     """Return False if the hold was cancelled first. `save` runs once, in the transaction."""
     # {{once_in_callback}}
     with transaction(db) as cursor:
         cursor.execute(
             "UPDATE bookings SET held_until = NULL"
-            " WHERE id = %s AND held_until IS NOT NULL AND cancelled_at IS NULL",
+            " WHERE token = %s AND held_until IS NOT NULL AND cancelled_at IS NULL",
             (booking_id,),
         )
         if cursor.rowcount == 1 and save() is False:
             raise RuntimeError("The payment was not saved.")
-        cursor.execute("SELECT held_until FROM bookings WHERE id = %s", (booking_id,))
+        cursor.execute("SELECT held_until FROM bookings WHERE token = %s", (booking_id,))
         if not (booking := cursor.fetchone()):
             raise LookupError("No such booking.")
         return booking[0] is None
@@ -122,12 +145,12 @@ def expire_bookings(db):
             (int(time.time()),),
         )
         overdue = cursor.fetchall()
-    for (booking_id,) in overdue:
+    for (row_id,) in overdue:
         with transaction(db) as cursor:  # It may have been confirmed since.
             cursor.execute(
                 "UPDATE bookings SET cancelled_at = CURRENT_TIMESTAMP"
                 " WHERE id = %s AND held_until IS NOT NULL",
-                (booking_id,),
+                (row_id,),
             )
 
 

@@ -107,7 +107,7 @@ def test_document_must_be_a_json_object_before_and_after_the_change(language, da
 @pytest.mark.parametrize("language, database", stack_parameters("locked_refresh"))
 def test_refresh_token_is_not_spent_on_a_table_that_cannot_take_its_successor(language, database):
     tables = [
-        ("TIMESTAMP", ["'2020-01-01 00:00:00'"], "Unix time"),
+        ("BIGINT", ["NULL"], "Unix time"),
         ("TIMESTAMP", ["NULL"], "Unix time"),
         ("BIGINT", ["0", "0"], "exactly one row"),  # One of the two is soft-deleted.
     ]

@@ -78,7 +78,7 @@ def mark_paid(worker: Any) -> None:
 
 
 def book_room(worker: Any) -> None:
-    period = scenario("no_overlap")["period"](worker.lab, 20, 22)
+    period = scenario("no_overlap")["period"](20, 22)
     worker.call("book_room", worker.db, "form", 1, *period, lambda: None)
 
 

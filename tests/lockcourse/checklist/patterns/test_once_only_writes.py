@@ -78,7 +78,7 @@ class Reader:
         return send
 
     def period(self):
-        return catalogue.scenario("no_overlap")["period"](self.worker.lab, 20, 22)
+        return catalogue.scenario("no_overlap")["period"](20, 22)
 
 
 def pay_out(reader):

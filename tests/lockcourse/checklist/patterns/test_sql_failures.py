@@ -203,7 +203,7 @@ def test_increment_accepts_zero_and_negative_values(language, database):
 def test_booking_id_confirms_only_its_own_period(language, database):
     def book(worker):
         def attempt(end):
-            times = scenario("no_overlap")["period"](worker.lab, 10, end)
+            times = scenario("no_overlap")["period"](10, end)
             return worker.call(
                 "book_room", worker.db, "b1", 1, *times, lambda: worker.effect("new")
             )

@@ -2,12 +2,16 @@
 from contextlib import closing
 
 # endif
+from datetime import UTC
+
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 
 def book_unit(db, booking_id, type_id, start, end, save):
     """Return False if no unit is free for the whole period. `save` runs for a new booking."""
     # {{once_in_callback}}
+    # Pass dates for DATETIME columns, whose rows must be in UTC, or Unix seconds for integers.
+    start, end = as_stored(start), as_stored(end)
     if start >= end:
         raise ValueError("The booking must end after it starts.")
     # if mysql mariadb
@@ -35,38 +39,56 @@ def book_unit(db, booking_id, type_id, start, end, save):
         if (room_type := cursor.fetchone()) is None:  # Other bookings wait here.
             raise LookupError("No such room type.")
         cursor.execute(
-            "SELECT id = %s, starts_at, ends_at FROM bookings"
+            "SELECT token = %s, (starts_at = %s AND ends_at = %s), starts_at, ends_at FROM bookings"
             " WHERE room_type_id = %s AND starts_at < %s AND ends_at > %s"
             " AND cancelled_at IS NULL",
-            (booking_id, type_id, end, start),
+            (booking_id, start, end, type_id, end, start),
         )
         overlapping = cursor.fetchall()
-        for is_retry, *period in overlapping:
+        for is_retry, is_same_period, *_ in overlapping:
             if is_retry:
-                if period != [start, end]:
+                if not is_same_period:
                     raise ValueError("A different period needs a new ID.")
                 return True
-        if peak_occupancy(overlapping, start) >= room_type[0]:  # The most that run at one moment.
+        if peak_occupancy(overlapping) >= room_type[0]:  # The most that run at one moment.
             return False
         cursor.execute(
-            "INSERT INTO bookings (id, room_type_id, starts_at, ends_at) VALUES (%s, %s, %s, %s)",
+            "INSERT INTO bookings (token, room_type_id, starts_at, ends_at)"
+            " VALUES (%s, %s, %s, %s)",
             (booking_id, type_id, start, end),
         )
-        require_unix_times(cursor, type_id)
+        require_same_kind_of_time(cursor, type_id, end)
         if save() is False:
             raise RuntimeError("The booking was not saved.")
         return True
 
 
 # supporting code
-def peak_occupancy(bookings, start):
+def peak_occupancy(bookings):
     """Occupancy rises only when a booking starts, so it is enough to check those moments."""
-    moments = {start, *(max(start, starts) for _, starts, _ in bookings)}
-    return max(sum(starts <= at < ends for _, starts, ends in bookings) for at in moments)
+    periods = [booking[-2:] for booking in bookings]
+    return max((sum(start <= at < end for start, end in periods) for at, _ in periods), default=0)
 
 
-def require_unix_times(cursor, type_id):
-    # A DATETIME column can accept a Unix time and then compare it wrongly.
-    cursor.execute("SELECT MAX(ends_at) FROM bookings WHERE room_type_id = %s", (type_id,))
-    if not isinstance(cursor.fetchone()[0], int):
-        raise TypeError("starts_at and ends_at must be integer columns.")
+def as_stored(moment):
+    """A DATETIME column has no time zone, so convert to UTC if `moment` has one."""
+    if isinstance(moment, int | float):
+        return moment
+    if getattr(moment, "tzinfo", None):
+        moment = moment.astimezone(UTC)
+    # if postgresql
+    return moment.strftime("%Y-%m-%d %H:%M:%S%z")
+    # elif sqlite
+    return moment.strftime("%Y-%m-%d %H:%M:%S")  # SQLite compares text, so all rows need this form.
+    # else
+    return moment.strftime("%Y-%m-%d %H:%M:%S")
+    # endif
+
+
+def require_same_kind_of_time(cursor, type_id, end):
+    # A column can accept the wrong kind of time and then compare it wrongly.
+    cursor.execute(
+        "SELECT MIN(ends_at), MAX(ends_at) FROM bookings WHERE room_type_id = %s", (type_id,)
+    )
+    if len({isinstance(one, int | float) for one in (end, *cursor.fetchone())}) > 1:
+        raise TypeError("Pass dates, or Unix seconds for integer columns.")

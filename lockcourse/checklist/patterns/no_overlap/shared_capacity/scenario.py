@@ -7,44 +7,42 @@ from datetime import UTC, datetime
 
 from lockcourse.checklist.code.scenario import Case, Mutant
 
-INSERT = "INSERT INTO bookings (id, room_type_id, starts_at, ends_at) VALUES"
-#: These listings use datetime columns, and keep the form's ID beside an ordinary primary key.
-ORMS = ("laravel", "django")
+INSERT = "INSERT INTO bookings (token, room_type_id, starts_at, ends_at) VALUES"
 
 
-def literal(lab, time):
-    return f"'{datetime.fromtimestamp(time, UTC):%F %T}'" if lab.language in ORMS else time
+def midnight(day: int) -> datetime:
+    return datetime(2027, 3, day, tzinfo=UTC)
+
+
+def literal(day: int) -> str:
+    return f"'{midnight(day):%F %T}'"
+
+
+NIGHT = f"starts_at <= {literal(2)} AND ends_at > {literal(2)}"
 
 
 def setup(lab):
-    key = "token" if lab.language in ORMS else "id"
     lab.sql("INSERT INTO room_types (id, units) VALUES (1, 2)")
     for name, start in ("early", 2), ("late", 3), ("cancelled", 3):
-        lab.sql(
-            f"INSERT INTO bookings ({key}, room_type_id, starts_at, ends_at)"
-            f" VALUES ('{name}', 1, {literal(lab, start)}, {literal(lab, start + 1)})"
-        )
-    lab.sql(f"UPDATE bookings SET cancelled_at = '2020-01-01' WHERE {key} = 'cancelled'")
+        lab.sql(f"{INSERT} ('{name}', 1, {literal(start)}, {literal(start + 1)})")
+    lab.sql("UPDATE bookings SET cancelled_at = '2020-01-01' WHERE token = 'cancelled'")
 
 
 def book(worker):
-    period = [1, 5]
-    if worker.lab.language == "django":
-        period = [datetime.fromtimestamp(time, UTC) for time in period]
+    period = midnight(1), midnight(5)
     booked = worker.call("book_unit", worker.db, worker.name, 1, *period, lambda: None)
     return "booked" if booked else "full"
 
 
 def count_then_book(worker):
-    if worker.sql("SELECT COUNT(*) FROM bookings WHERE starts_at <= 2 AND ends_at > 2")[0][0] >= 2:
+    if worker.sql(f"SELECT COUNT(*) FROM bookings WHERE {NIGHT}")[0][0] >= 2:
         return "full"
-    worker.sql(f"{INSERT} ('{worker.name}', 1, 1, 5)")
+    worker.sql(f"{INSERT} ('{worker.name}', 1, {literal(1)}, {literal(5)})")
     return "booked"
 
 
 def check(lab):
-    at = literal(lab, 2)
-    guests = lab.value(f"SELECT COUNT(*) FROM bookings WHERE starts_at <= {at} AND ends_at > {at}")
+    guests = lab.value(f"SELECT COUNT(*) FROM bookings WHERE {NIGHT}")
     assert guests == 2, f"Two rooms have {guests} bookings for one night."
     assert sorted(lab.results.values()) == ["booked", "full"], "A response is wrong."
     return "One guest gets the last room, and the other is told that the hotel is full."

@@ -6,7 +6,6 @@ CREATE TABLE room_types (
 
 -- Your table. Add the columns and indexes that it lacks.
 CREATE TABLE bookings (
-    -- if laravel django
     -- if mysql mariadb
     id BIGINT AUTO_INCREMENT PRIMARY KEY,
     -- elif postgresql
@@ -15,31 +14,23 @@ CREATE TABLE bookings (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     -- endif
     room_type_id BIGINT NOT NULL,
+    -- if laravel django
+    -- else
+    -- Integer columns with Unix seconds also work.
+    -- endif
     -- if postgresql
-    starts_at TIMESTAMP NOT NULL,
-    ends_at TIMESTAMP NOT NULL,
+    starts_at TIMESTAMP NOT NULL, -- Inclusive.
+    ends_at TIMESTAMP NOT NULL, -- Exclusive.
     -- else
-    starts_at DATETIME NOT NULL,
-    ends_at DATETIME NOT NULL,
-    -- endif
-    -- else
-    -- if mysql mariadb
-    id VARBINARY(255) NOT NULL PRIMARY KEY,
-    -- else
-    id TEXT NOT NULL PRIMARY KEY,
-    -- endif
-    room_type_id BIGINT NOT NULL,
-    starts_at BIGINT NOT NULL, -- Unix time, inclusive.
-    ends_at BIGINT NOT NULL, -- Unix time, exclusive.
+    starts_at DATETIME NOT NULL, -- Inclusive.
+    ends_at DATETIME NOT NULL, -- Exclusive.
     -- endif
     cancelled_at TIMESTAMP NULL -- Or deleted_at, if you soft-delete.
 );
 
 CREATE INDEX bookings_room_type ON bookings (room_type_id, ends_at);
--- if laravel django
 
 -- begin excerpt
-ALTER TABLE bookings ADD token VARCHAR(255) NULL;
+ALTER TABLE bookings ADD token VARCHAR(255) NULL; -- The booking ID from the form.
 CREATE UNIQUE INDEX bookings_token ON bookings (token);
 -- end excerpt
--- endif

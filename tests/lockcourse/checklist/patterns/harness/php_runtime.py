@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import tempfile
 from collections import defaultdict
+from datetime import datetime
 from pathlib import Path
 
 from lockcourse.checklist.code.scenario import CodeError
@@ -70,6 +71,8 @@ class PhpRuntime:
             return {"@": "db" if value is self.db else "redis"}
         if isinstance(value, Path):
             return str(value)
+        if isinstance(value, datetime):
+            return {"@": "date", "text": value.isoformat()}
         self.objects.append(value)
         return {"@": "closure" if callable(value) else "object", "id": len(self.objects) - 1}
 
