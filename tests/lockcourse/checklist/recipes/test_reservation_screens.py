@@ -163,6 +163,9 @@ def test_sales_with_and_without_a_hold_share_the_last_unit(recipe: str, framewor
         app.expire(worker)
         assert app.sell_without_hold(worker, "invoice") == "sold"
         assert app.pay(worker, "abandoned") == "refund"
+        worker.sql("INSERT INTO sales (id, has_hold) VALUES ('abandoned', 1)")
+        app.cancel_unit(worker, "abandoned")  # It was paid, but never confirmed.
+        assert app.left(worker) == 0
         app.cancel_unit(worker, "invoice")
         assert app.reserve(worker, "new") == "held"
         assert app.sell_without_hold(worker, "imported", is_sold=True) == "alert"
