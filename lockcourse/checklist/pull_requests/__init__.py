@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from lockcourse.checklist.model import Recommendation
-from lockcourse.checklist.model.schema import Answers, Condition
+from lockcourse.checklist.model.schema import Answers, Condition, StackText
 from lockcourse.checklist.shared_texts import parse_toml
 
 
@@ -49,6 +49,7 @@ class PullRequest:
 
     Attributes:
         excerpt: the decisive lines of `diff`, under headings such as "@@ routes/console.php".
+        steps, notes: one that is only for some databases is a table with `text` and `when`.
         databases: those on which it is tested and offered. Empty if it needs none.
         redis: whether it needs Redis.
         check: the arguments of a `locklab explore` that fails before the change and passes after.
@@ -62,12 +63,12 @@ class PullRequest:
     summary: str
     diff: str
     excerpt: str
-    steps: list[str]
+    steps: list[StackText]
     databases: list[str]
     check: list[str]
     verify: str
     results: list[Replaced]
-    notes: list[str] = field(default_factory=list)
+    notes: list[StackText] = field(default_factory=list)
     redis: bool = False
     lock: dict[str, str] = field(default_factory=dict)
 

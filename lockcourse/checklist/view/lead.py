@@ -3,10 +3,13 @@
 import re
 from typing import Any, Literal
 
+from lockcourse.checklist.code.folders import FRAMEWORKS
+from lockcourse.checklist.code.renaming import rename
 from lockcourse.checklist.code.rendering import Code
 from lockcourse.checklist.model import Recommendation, catalogue
 from lockcourse.checklist.model.schema import Snippet, for_stack
 from lockcourse.checklist.pull_requests import Diff, diff_for
+from lockcourse.checklist.view.idea import idea
 from lockcourse.checklist.view.lock_verdict import lock_verdict
 from lockcourse.checklist.view.strings import strings
 
@@ -27,7 +30,7 @@ def lead(result: Recommendation, shown: Shown, view: View) -> View:
     main = parts[0] if parts else {}
     lock = (fix and fix.lock) or (result.refusal.lock if result.refusal else main["lock"])
     if isinstance(shown, Diff):
-        return _diff_lead(shown, lock)
+        return _diff_lead(shown, lock, view["steps"])
     snippet = shown if isinstance(shown, Snippet) else None
     listing = main if shown == "listing" else {}
     captions = [fix.adapt if fix and not snippet else "", listing.get("caption", "")]
@@ -37,6 +40,7 @@ def lead(result: Recommendation, shown: Shown, view: View) -> View:
         "cause": fix.cause if fix else main.get("why", ""),
         "summary": view["refusal"] or main["summary"],
         "outline": listing.get("outline", []),
+        "idea": _idea(listing, result.facts["stack_framework"]) if listing else "",
         "code": [_snippet_block(snippet)] if snippet else listing.get("key_lines", []),
         "caption": " ".join(filter(None, captions)),
         "lock": lock_verdict((snippet and snippet.lock) or lock),
@@ -48,12 +52,19 @@ def lead(result: Recommendation, shown: Shown, view: View) -> View:
     }
 
 
+def _idea(part: View, framework: str) -> str:
+    if framework == "other":  # The commands are its listing.
+        return ""
+    language = framework if framework in FRAMEWORKS else part["language"]
+    return rename(idea(part["code_id"], language, part["database"], part["variant"]), part["names"])
+
+
 def _snippet_block(snippet: Snippet) -> View:
     source = snippet.source.strip("\n")
     return {"label": snippet.label, "syntax": snippet.syntax, "source": source, "copy": source}
 
 
-def _diff_lead(diff: Diff, lock: dict[str, str]) -> View:
+def _diff_lead(diff: Diff, lock: dict[str, str], steps: list[str]) -> View:
     change = diff.change
     code = {"source": change.excerpt, "copy": change.diff}
     return {
@@ -61,10 +72,11 @@ def _diff_lead(diff: Diff, lock: dict[str, str]) -> View:
         "cause": diff.entry.cause or change.cause,
         "summary": change.summary,
         "outline": [],
+        "idea": "",
         "code": [strings()["code_labels"]["diff"] | code],
         "lock": lock_verdict(change.lock or lock),
         "caption": diff.entry.adapt,
-        "steps": list(change.steps),
+        "steps": list(steps),
         "companions": [],
         "is_snippet": False,
         "verify": "",

@@ -106,7 +106,7 @@ def assemble(result: Recommendation, answers: Answers) -> View:
         "warnings": [texts["unmet_needs"][need] for need in result.unmet_needs],
         "steps": _steps(result, shown, parts),
         "limits": _remaining_limits(result, shown),
-        "notes": _notes(shown, parts),
+        "notes": _notes(shown, parts, facts),
         "assumptions": [
             {"fact": one.fact, "text": one.sentence}
             for one in result.preconditions
@@ -157,7 +157,7 @@ def _case_view(result: Recommendation) -> View | None:
 def _steps(result: Recommendation, shown: Shown, parts: list[View]) -> list[str]:
     """What to do besides pasting the code."""
     if isinstance(shown, Diff):
-        return list(shown.change.steps)
+        return for_stack(shown.change.steps, result.facts)
     texts, fix, facts = strings(), result.fix, result.facts
     own = for_stack([*fix.steps, *fix.more_steps] if fix else [], facts)
     if shown != "listing":
@@ -166,9 +166,9 @@ def _steps(result: Recommendation, shown: Shown, parts: list[View]) -> list[str]
     return [*own, *parts[0]["steps"], *shared]
 
 
-def _notes(shown: Shown, parts: list[View]) -> list[str]:
+def _notes(shown: Shown, parts: list[View], facts: Answers) -> list[str]:
     if isinstance(shown, Diff):
-        return list(shown.change.notes)
+        return for_stack(shown.change.notes, facts)
     return parts[0]["notes"] if shown == "listing" else []
 
 

@@ -39,7 +39,7 @@ def first_screen_text(view: View) -> str:
         _bullets(steps),
         *(_field("companion", f"{one['name']}. {one['text']}") for one in lead["companions"]),
         _field("before_deploy", *before_deploy),
-        _field("assumptions", *(one["text"] for one in view["assumptions"])),
+        _list("assumptions", [one["text"] for one in view["assumptions"]]),
     ]
     code = [*map(_code_block, lead["code"]), wrapped(lead["caption"], indent="")]
     advice = [lock_text(lead["lock"]), _lines(*conditions)]
@@ -47,6 +47,7 @@ def first_screen_text(view: View) -> str:
         _lines(*heading, _field("open_questions", *open_question_texts(view))),
         wrapped(f"{lead['cause']} {lead['summary']}".strip(), indent=""),
         _numbered(lead["outline"]),
+        lead["idea"] and _code_block({"label": strings()["idea"], "source": lead["idea"]}),
         *(advice + code if lead["outline"] else code + advice),
     ]
     return "\n\n".join(filter(None, blocks))
@@ -142,8 +143,13 @@ def _bullets(sentences: Iterable[str]) -> str:
     return _lines(*(wrapped(f" - {sentence}") for sentence in sentences))
 
 
+def _list(label: str, sentences: Iterable[str]) -> str:
+    bullets = _bullets(sentences)
+    return bullets and f"{strings()['labels'][label]}:\n{bullets}"
+
+
 def _field(label: str, *sentences: str) -> str:
     if len(sentences) > 1:
-        return f"{strings()['labels'][label]}:\n{_bullets(sentences)}"
+        return _list(label, sentences)
     text = "".join(sentences)
     return text and wrapped(f"{strings()['labels'][label]}: {text}")

@@ -25,6 +25,7 @@ from lockcourse.checklist.review.result import review_data
 from lockcourse.checklist.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH, REPAIRS
 from lockcourse.checklist.search import search_data
 from lockcourse.checklist.view.document import CLOSING_FIELDS, FIELDS, FORMAT, FREE_TEXT_FIELDS
+from lockcourse.checklist.view.idea import idea
 from lockcourse.checklist.view.shared_steps import topics
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.web.columns import to_columns
@@ -142,7 +143,8 @@ def _rendering(
                 key: one for key, one in fields.items() if one != whole[key]
             }
     command = load_text(pattern).verify_for(variant).command(base_language(language), database)
-    return {"code": whole, "without": without, "command": command or ""}
+    sql = blocks.setdefault(idea(pattern, language, database, variant), len(blocks))
+    return {"code": whole, "without": without, "command": command or "", "idea": sql}
 
 
 def _shared(code: Code, blocks: CodeBlocks) -> dict[str, Any]:

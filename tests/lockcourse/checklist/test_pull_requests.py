@@ -3,6 +3,7 @@
 import pytest
 
 from lockcourse.checklist import decide, record
+from lockcourse.checklist.model.schema import for_stack
 from lockcourse.checklist.pull_requests import pull_requests
 from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.shared_steps import topics
@@ -53,7 +54,8 @@ def test_it_replaces_the_listing_and_everything_that_it_would_inherit(change):
         entries = [step for steps in topics().values() for step in steps]
         shared = {text for step in entries for text in (step.text, *step.also)}
         own_steps = [step for step in view["steps"] if step not in shared]
-        assert own_steps == change.steps + setup and view["notes"] == change.notes
+        assert own_steps == for_stack(change.steps, reaching[0]) + setup
+        assert view["notes"] == for_stack(change.notes, reaching[0])
         assert change.diff in complete_code_text(view)
         for text in (str(decision), record(decision).markdown):
             assert view["pull_request"]["command"] in text

@@ -8,6 +8,7 @@ from markdown_it import MarkdownIt
 from lockcourse.book.outputs import _output
 from lockcourse.checklist import decide, record
 from lockcourse.checklist.model import catalogue
+from lockcourse.checklist.shared_texts import shared_text
 from lockcourse.checklist.view.document import CLOSING_FIELDS
 from lockcourse.checklist.view.lead import complete_blocks, listings, step_groups
 from lockcourse.checklist.view.markdown import first_screen, plan
@@ -17,6 +18,7 @@ from tests.lockcourse.checklist.recipes.paths import paths
 STACK = {"stack_framework": "laravel", "stack_database": "mysql", "stack_redis": "yes"}
 CLAIM = STACK | {"recipe": "first_to_accept", "first_to_accept.limit": "no"}
 FOLD = f"<details>\n<summary>{strings()['fold']}</summary>\n\n"
+MANUAL = strings()["manual"]
 each_form = pytest.mark.parametrize("form", ["pr", "adr"])
 
 
@@ -49,7 +51,7 @@ def test_warnings_and_the_teams_own_words_are_not_folded(form: str) -> None:
     shown, rest = text.split(FOLD)
     for words in ("**Warning:** A retry", "**Chosen instead:**", *own.values()):
         assert words in shown
-    assert "\n\n</details>\n\n[Checklist answers](" in rest
+    assert "\n\n[Checklist answers](" in rest.split("</details>")[1]
 
 
 @pytest.mark.slow
@@ -67,7 +69,7 @@ def test_only_the_steps_and_the_code_are_folded(recipe: str) -> None:
         visible += [*view["warnings"], *view["limits"]]
         visible += [part["test"] for part in listings(view)[:1]]
         for form, more in ("pr", []), ("adr", complete):
-            text = record(decision, form=form).markdown
+            text = record(decision, form=form).markdown.removesuffix(f"\n{MANUAL}\n")
             shown, _, how = text.partition(FOLD if code else "## How to apply it\n")
             assert text.count("<details>") == text.endswith("\n\n</details>\n") == bool(code)
             assert "```" not in shown and all(one in shown for one in visible)
@@ -82,6 +84,42 @@ def test_the_plan_is_the_full_record_without_the_fold() -> None:
     unfolded = full.replace(FOLD, "## How to apply it\n\n").replace("\n</details>\n", "")
     assert plan(decision.view, {}, decision.answered) == unfolded
     assert "**Tempting, but wrong:**" in section(full.split(FOLD)[0], "Alternatives")
+
+
+@each_form
+def test_a_pull_requests_test_is_a_sentence_and_its_command_is_folded(form: str) -> None:
+    decision = next(
+        one for one in map(decide, paths("last_item_oversold")) if one.view["pull_request"]
+    )
+    change = decision.view["pull_request"]
+    shown, folded = record(decision, form=form).markdown.split(FOLD)
+    assert f"Exactly one must succeed. {shared_text('force_the_race')}\n" in shown
+    assert "locklab explore" not in shown
+    assert folded.count(f"**Verify:** `{change['command']}` {change['verify']}") == 1
+
+
+@each_form
+def test_a_record_says_whose_manual_it_cites(form: str) -> None:
+    decision = decide(CLAIM)
+    decision.view["lead"]["steps"].append("See `docs/library-notes.md`.")
+    assert record(decision, form=form).markdown.endswith(f"</details>\n\n{MANUAL}\n")
+    assert plan(decision.view, {}, []).endswith(f"{MANUAL}\n")
+
+
+def test_other_peoples_docs_are_not_called_ours() -> None:
+    decision = decide(CLAIM)
+    decision.view["lead"]["steps"] = ["See https://example.test/docs/locks."]
+    assert MANUAL not in record(decision, form="pr", writers="See docs/couriers.md").markdown
+
+
+def test_assumptions_are_a_list() -> None:
+    decision = decide(CLAIM)
+    [assumption] = (one["text"] for one in decision.view["assumptions"])
+    for text in first_screen(decision.view), record(decision, form="pr").markdown:
+        assert f"**This advice assumes:**\n\n- {assumption}\n" in text
+    assert f"This advice assumes:\n - {assumption}" in decision.first_screen
+    decision.view["assumptions"].clear()
+    assert "assumes:" not in first_screen(decision.view) + decision.first_screen
 
 
 def test_a_result_shows_its_code() -> None:

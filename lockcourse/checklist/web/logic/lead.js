@@ -1,6 +1,7 @@
 // A port of view/lead.py and view/lock_verdict.py, and of the choice of a pull request in pull_requests/__init__.py.
 import { forStack, holds } from "./case.js";
 import { data, fill } from "./data.js";
+import { rename } from "./renaming.js";
 
 export function lockVerdict(lock = {}) {
   const verdict = lock.verdict ?? "undecided";
@@ -22,13 +23,14 @@ export function lead({ fix, facts, refusal }, shown, view) {
   const { diff, snippet } = shown;
   const [main, ...companions] = view.parts;
   const lock = firstVerdict(diff?.change.lock, snippet?.lock, fix?.lock, refusal?.lock, main?.lock);
-  if (diff) return diffLead(diff, lock);
+  if (diff) return diffLead(diff, lock, view.steps);
   const listing = shown.listing ? main : { outline: [], key_lines: [], steps: [] };
   return {
     title: snippet?.title || fix?.title || view.title,
     cause: fix?.cause ?? main?.why ?? "",
     summary: view.refusal || main.summary,
     outline: listing.outline,
+    idea: shown.listing ? ideaOf(main, facts.stack_framework) : "",
     code: snippet ? [snippetBlock(snippet)] : listing.key_lines,
     caption: snippet ? "" : [fix?.adapt, listing.caption].filter(Boolean).join(" "),
     lock,
@@ -40,21 +42,29 @@ export function lead({ fix, facts, refusal }, shown, view) {
   };
 }
 
+// view/idea.py has decided which listings have one.
+function ideaOf({ code_id: codeId, language, database, variant, names }, framework) {
+  if (framework === "other") return "";
+  const { idea } = data.renderings[codeId][`${framework in data.frameworks ? framework : language}/${database}/${variant}`];
+  return rename(data.code_blocks[idea], names);
+}
+
 function snippetBlock(snippet) {
   const source = snippet.source.replace(/^\n+|\n+$/g, "");
   return { label: snippet.label, syntax: snippet.syntax, source, copy: source };
 }
 
-function diffLead({ change, entry }, lock) {
+function diffLead({ change, entry }, lock, steps) {
   return {
     title: change.title,
     cause: entry.cause || change.cause,
     summary: change.summary,
     outline: [],
+    idea: "",
     code: [{ ...data.strings.code_labels.diff, source: change.excerpt, copy: change.diff }],
     lock,
     caption: entry.adapt,
-    steps: change.steps,
+    steps: [...steps],
     companions: [],
     is_snippet: false,
     verify: "",

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.checklist.model.schema import for_stack
 from lockcourse.checklist.pull_requests import pull_requests
 from tests.lockcourse.checklist.patterns.harness import rollbacks
 from tests.lockcourse.checklist.pull_requests.application import (
@@ -80,7 +81,8 @@ def test_each_statement_fails(
     failures = application.run(script, database, env | {"CALLERS": '["none"]'})
 
     change = pull_requests()[name]
-    is_advised = "mariadbTransaction()" in " ".join(change.steps + change.notes)
+    texts = for_stack(change.steps + change.notes, {"stack_database": database})
+    is_advised = "mariadbTransaction()" in " ".join(texts)
     if (suite, database) == ("trixie", "mariadb") and is_advised:
         application.use_mariadb_transaction()
     assert failures + application.run(script, database, env | {"CALLERS": '["catches", "throws"]'})
