@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 from lockcourse.checklist.review.documents import checks
 from lockcourse.checklist.view.strings import strings
 from tests.browser import test_decision_page
-from tests.browser.test_decision_page import press
+from tests.browser.test_decision_page import OVERSOLD, RECIPES, press
 
 pytestmark = pytest.mark.browser
 visit = test_decision_page.visit
@@ -41,3 +41,30 @@ def test_the_check_of_a_row_lock_replaces_an_only_result(visit: Visit) -> None:
     expect(page.locator("h1")).to_contain_text("Lock rows in one order")
     press(visit(f"{DEADLOCK}&also=recipe%3Dcache_stampede"), "We already lock rows")
     expect(page.locator(".other-fix")).to_have_count(2)
+
+
+def test_a_rejected_situation_is_not_offered_again(visit: Visit) -> None:
+    page = visit()
+    offer = page.get_by_role("button", name=OVERSOLD.symptom)
+    page.get_by_role("textbox").fill("last item oversold despite our lock")
+    press(page, OVERSOLD.symptom, "This is not my situation", "Search again")
+    expect(page.locator(".hits button").first).to_be_visible()
+    expect(offer).to_have_count(0)
+    expect(page.get_by_text("Your earlier answers are kept")).to_have_count(0)
+    press(page, strings()["review_link"])
+    for label in "Cache::lock", "same time", "wrong balance":
+        page.get_by_label(label).first.check()
+    press(page, "Continue")
+    expect(page.locator(".design")).to_be_visible()
+    expect(offer).to_have_count(0)
+    press(page, "Start over")
+    page.get_by_role("textbox").fill("last item oversold")
+    expect(offer).to_have_count(1)
+
+
+def test_a_rejected_situation_is_no_neighbour(visit: Visit) -> None:
+    deadlock, waits = RECIPES["deadlock_found"].symptom, RECIPES["lock_wait_timeout"].symptom
+    page = visit(DEADLOCK)
+    press(page, "This is not my situation", waits, "This is not my situation")
+    expect(page.get_by_role("button", name="Search again")).to_be_visible()
+    expect(page.get_by_role("button", name=deadlock)).to_have_count(0)

@@ -4,7 +4,8 @@ import { checkCount, checkDepth } from "./limits.js";
 import { checkAnswers, isValid, listEntries } from "./migration.js";
 
 // `others` are the job's other operations. `view` names a screen or pattern, and `ask` a reopened question.
-export const emptyState = () => ({ answers: {}, typed: {}, history: [], others: [], view: "", ask: "", review: {}, description: "" });
+// `rejected` are the recipes that the reader has refused, which no link or record includes.
+export const emptyState = () => ({ answers: {}, typed: {}, history: [], others: [], view: "", ask: "", review: {}, description: "", rejected: [] });
 
 const linkValue = (value) => String(isObject(value) ? Object.entries(value).map((pair) => pair.join(":")) : value);
 const splitList = (text) => text.split(",").filter(Boolean);

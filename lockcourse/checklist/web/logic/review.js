@@ -100,6 +100,9 @@ function gapSections(lock, answers) {
 // The labels and texts below a finding's title.
 export const findingParts = (finding) => ["tell", "risk", "fix"].filter((part) => finding[part]).map((part) => [data.review.texts[part], finding[part]]);
 
+// How to see where a lock fails, when no likely cause fits.
+export const lockChecks = () => ["watch_one_run", "watch_two_runs", "watch_limit"].map((key) => data.review.texts[key]);
+
 export function reviewMarkdown({ lock, answers, right, sections }) {
   const blocksOf = (finding) => [
     `### ${finding.title}`,
@@ -107,12 +110,14 @@ export function reviewMarkdown({ lock, answers, right, sections }) {
     fenced(finding.syntax, finding.code),
     (finding.steps ?? []).map((step) => `- ${step}`).join("\n"),
   ];
+  const { texts } = data.review;
+  const checks = [`## ${texts.watch}`, lockChecks().map((check) => `- ${check}`).join("\n")];
   return joinBlocks([
     `# ${lock.headline}\n\n${lock.why} ${lock.existing}`,
     answers.map(([question, answer]) => `- ${question} — ${answer}`).join("\n"),
     right,
     hasNoFindings(sections) && data.review.no_gaps,
-    ...Object.entries(sections).flatMap(([key, findings]) => [`## ${data.review.texts[key]}`, ...findings.flatMap(blocksOf)]),
+    ...Object.entries(sections).flatMap(([key, findings]) => [`## ${texts[key]}`, ...findings.flatMap(blocksOf), ...(key === "likely" ? checks : [])]),
   ]);
 }
 

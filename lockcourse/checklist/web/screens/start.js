@@ -1,14 +1,16 @@
 // The start screen: search, the situations by group, and the other entry points.
+import { caseOf } from "../logic/case.js";
 import { NO_RECIPE, RECIPE, data } from "../logic/data.js";
 import { checkSize } from "../logic/limits.js";
 import { fromFragment } from "../logic/links.js";
+import { checkAnswers } from "../logic/migration.js";
 import { decodeText, readRecord } from "../logic/records.js";
 import { asksAboutALock, mentionsALock } from "../logic/review.js";
 import { search } from "../logic/search.js";
 import { rememberedDraft } from "../storage.js";
 import { card, h, heading, linkButton, optionList, prose } from "./elements.js";
 import { isStarted, problemOf } from "./job.js";
-import { noneOfThese, reviewCard, reviewSymptom, situationCard, viewAfter } from "./situation.js";
+import { isOffered, noneOfThese, reviewCard, reviewSymptom, situationCard, viewAfter } from "./situation.js";
 
 export function startScreen(app) {
   const isFurther = app.state.others.some(isStarted);
@@ -32,7 +34,7 @@ function earlierAnswers(app) {
     return false; // The entry is damaged.
   }
   const first = [draft, ...draft.others].find(isStarted);
-  return first && h("p.box", "Your earlier answers are kept: ", first.typed.name ? `${first.typed.name}. ` : prose(`${problemOf(first)} `),
+  return first && isOffered(app, caseOf(checkAnswers(first.answers).valid).recipe?.id) && h("p.box", "Your earlier answers are kept: ", first.typed.name ? `${first.typed.name}. ` : prose(`${problemOf(first)} `),
     linkButton("Continue with them", () => app.go(draft)));
 }
 
@@ -53,7 +55,7 @@ function hitCard(app, { kind, id, title, detail }) {
 // Every search that mentions a lock offers the review. It comes first if the reader seems to have one.
 function matchingCards(app, query) {
   const hits = search(query);
-  const cards = hits.map((hit) => hitCard(app, hit));
+  const cards = hits.filter(({ kind, id }) => kind !== RECIPE || isOffered(app, id)).map((hit) => hitCard(app, hit));
   if (!mentionsALock(query)) return cards;
   const hasOne = asksAboutALock(query) || hits.some(({ id }) => reviewSymptom(id));
   return hasOne ? [reviewCard(app), ...cards] : [...cards, reviewCard(app)];

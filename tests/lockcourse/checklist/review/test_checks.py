@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.review import manual
-from lockcourse.checklist.review.documents import checks, review_text
+from lockcourse.checklist.review.documents import checks, review_markdown, review_text
 from lockcourse.checklist.review.result import review_view
 from lockcourse.checklist.view.result import result_view
 from locklab.stores.mysql import installation
@@ -158,7 +158,8 @@ def test_the_checks_follow_the_likely_causes_and_are_in_the_manual() -> None:
     text = " ".join(review_text(review_view(STUCK)).split())
     for check in checks():
         assert text.index("Likely causes") < text.index(check) < text.index("Other causes")
-        assert check in manual.page()
+        assert check in manual.page() and review_markdown(review_view(STUCK)).count(check) == 1
+        assert check not in review_markdown(review_view({"lock": "laravel_job"}))
     without_symptom = review_text(review_view({"lock": "laravel_job"}))
     assert "watch the lock" not in without_symptom and "Other causes:\n- " in without_symptom
     assert "Other causes" not in review_text(review_view({}))
