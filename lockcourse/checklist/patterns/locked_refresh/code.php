@@ -54,7 +54,7 @@ function readTokens(\PDO $db, string $select, int $accountId): object
     return $rows[0];
 }
 
-/** A date without a time zone is in PHP's default one. */
+/** Dates need UTC in the application and the connection. Otherwise, use a BIGINT. */
 function expiryOf(object $tokens): int
 {
     $stored = $tokens->expires_at;

@@ -54,7 +54,8 @@ def read_tokens(cursor, select, account_id, rejected):
     if expires_at is None:  # This does not show which of the two the column can store.
         raise TypeError("expires_at must hold a date or a Unix time, even a past one.")
     if has_dates := not isinstance(expires_at, int):
-        moment = datetime.fromisoformat(str(expires_at))  # Without a time zone, it must be in UTC.
+        # Dates need UTC in the application and the connection. Otherwise, use a BIGINT.
+        moment = datetime.fromisoformat(str(expires_at))
         expires_at = moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()
     is_usable = expires_at > time.time() + EXPIRY_MARGIN_SECONDS and access_token != rejected
     return access_token, refresh_token, has_dates, is_usable

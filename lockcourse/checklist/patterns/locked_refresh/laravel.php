@@ -44,7 +44,10 @@ function readTokens(Builder $row): OauthToken
     return $found->first();
 }
 
-/** This ignores casts. A date without a time zone is in the application's. */
+/**
+ * This ignores casts.
+ * Dates need UTC in the application and the connection. Otherwise, use a BIGINT.
+ */
 function expiryOf(OauthToken $tokens): int
 {
     $stored = $tokens->getRawOriginal('expires_at');

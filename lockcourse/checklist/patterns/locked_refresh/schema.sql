@@ -3,5 +3,6 @@ CREATE TABLE oauth_tokens (
     account_id BIGINT PRIMARY KEY,
     access_token TEXT NOT NULL,
     refresh_token TEXT NOT NULL,
-    expires_at BIGINT NOT NULL -- Unix time. A column of dates also works.
+    -- Dates also work, but only if the application and the connection both use UTC.
+    expires_at BIGINT NOT NULL -- Unix time.
 );

@@ -90,7 +90,7 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
         until = int(time.time()) + HOLD_SECONDS
         cursor.execute("UPDATE bookings SET held_until = %s WHERE token = %s", (until, booking_id))
         # endif
-        require_same_kind_of_time(cursor, room_id, end)
+        require_stored_exactly(cursor, room_id, booking_id, start, end)
         if on_booked and on_booked() is False:
             raise RuntimeError("The booking was not saved.")
         return True
@@ -112,11 +112,28 @@ def as_stored(moment):
     # endif
 
 
-def require_same_kind_of_time(cursor, room_id, end):
-    # A column can accept the wrong kind of time and then compare it wrongly.
-    cursor.execute("SELECT MIN(ends_at), MAX(ends_at) FROM bookings WHERE room_id = %s", (room_id,))
-    if len({isinstance(one, int | float) for one in (end, *cursor.fetchone())}) > 1:
-        raise TypeError("Pass dates, or Unix seconds for integer columns.")
+def require_stored_exactly(cursor, room_id, token, start, end):
+    # A column can cut a value short, or accept the wrong kind of time and compare it wrongly.
+    # if postgresql
+    cast = " + INTERVAL '0'" if isinstance(end, str) else ""  # Compares a DATE as a timestamp.
+    # endif
+    cursor.execute(
+        "SELECT MIN(ends_at), MAX(ends_at) FROM bookings WHERE room_id = %s"
+        " AND EXISTS (SELECT 1 FROM bookings WHERE token = %s"
+        # if postgresql
+        f" AND starts_at{cast} = %s AND ends_at{cast} = %s"
+        # else
+        " AND starts_at = %s AND ends_at = %s"
+        # endif
+        ")",
+        (room_id, token, start, end),
+    )
+    ends = cursor.fetchone()
+    if None in ends or len({isinstance(one, int | float) for one in (end, *ends)}) > 1:
+        raise TypeError(
+            "The booking does not fit its columns. Pass dates (whole days for DATE),"
+            " or Unix seconds for integer columns."
+        )
 
 
 # if hold

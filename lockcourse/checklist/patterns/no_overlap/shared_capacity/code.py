@@ -57,7 +57,7 @@ def book_unit(db, booking_id, type_id, start, end, save):
             " VALUES (%s, %s, %s, %s)",
             (booking_id, type_id, start, end),
         )
-        require_same_kind_of_time(cursor, type_id, end)
+        require_stored_exactly(cursor, type_id, booking_id, start, end)
         if save() is False:
             raise RuntimeError("The booking was not saved.")
         return True
@@ -85,10 +85,25 @@ def as_stored(moment):
     # endif
 
 
-def require_same_kind_of_time(cursor, type_id, end):
-    # A column can accept the wrong kind of time and then compare it wrongly.
+def require_stored_exactly(cursor, type_id, token, start, end):
+    # A column can cut a value short, or accept the wrong kind of time and compare it wrongly.
+    # if postgresql
+    cast = " + INTERVAL '0'" if isinstance(end, str) else ""  # Compares a DATE as a timestamp.
+    # endif
     cursor.execute(
-        "SELECT MIN(ends_at), MAX(ends_at) FROM bookings WHERE room_type_id = %s", (type_id,)
+        "SELECT MIN(ends_at), MAX(ends_at) FROM bookings WHERE room_type_id = %s"
+        " AND EXISTS (SELECT 1 FROM bookings WHERE token = %s"
+        # if postgresql
+        f" AND starts_at{cast} = %s AND ends_at{cast} = %s"
+        # else
+        " AND starts_at = %s AND ends_at = %s"
+        # endif
+        ")",
+        (type_id, token, start, end),
     )
-    if len({isinstance(one, int | float) for one in (end, *cursor.fetchone())}) > 1:
-        raise TypeError("Pass dates, or Unix seconds for integer columns.")
+    ends = cursor.fetchone()
+    if None in ends or len({isinstance(one, int | float) for one in (end, *ends)}) > 1:
+        raise TypeError(
+            "The booking does not fit its columns. Pass dates (whole days for DATE),"
+            " or Unix seconds for integer columns."
+        )
