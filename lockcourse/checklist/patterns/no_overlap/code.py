@@ -100,7 +100,7 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
 def as_stored(moment):
     """A DATETIME column has no time zone, so convert to UTC if `moment` has one."""
     if isinstance(moment, int | float):
-        return moment
+        return round(moment)
     if getattr(moment, "tzinfo", None):
         moment = moment.astimezone(UTC)
     # if postgresql

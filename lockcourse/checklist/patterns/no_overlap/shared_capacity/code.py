@@ -73,7 +73,7 @@ def peak_occupancy(bookings):
 def as_stored(moment):
     """A DATETIME column has no time zone, so convert to UTC if `moment` has one."""
     if isinstance(moment, int | float):
-        return moment
+        return round(moment)
     if getattr(moment, "tzinfo", None):
         moment = moment.astimezone(UTC)
     # if postgresql
