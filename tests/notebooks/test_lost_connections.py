@@ -19,7 +19,7 @@ TABLES = {
     "customers (id INT PRIMARY KEY, credit INT, version INT, fence BIGINT)": "(1, 100, 1, 0)",
     "products (id INT PRIMARY KEY, stock INT)": "(1, 10)",
     "redemptions (code VARCHAR(20) PRIMARY KEY, customer_id INT)": "('other', 1)",
-    "payments (id VARCHAR(20) PRIMARY KEY, amount INT)": "('other', 1)",
+    "payments (id VARCHAR(20) PRIMARY KEY, customer_id INT, amount INT)": "('other', 1, 1)",
     "reservations (customer_id INT, product_id INT)": "(1, 7)",
     "refunds (id INT PRIMARY KEY)": "(1), (2)",
 }
