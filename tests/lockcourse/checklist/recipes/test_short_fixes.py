@@ -30,9 +30,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.server]
 app, django = django_advice.app, django_advice.django
 
 
-def snippets(framework, database="mysql"):
+def snippets(framework, database="mysql", redis="yes"):
     """The sources for a stack, each under its recipe and answers, such as "replica_lag job"."""
-    stack = {"stack_framework": framework, "stack_database": database}
+    stack = {"stack_framework": framework, "stack_database": database, "stack_redis": redis}
     return {
         " ".join([recipe.id, *(values[0] for values in fix.when.values())]): snippet.source
         for recipe in catalogue().recipes.values()
@@ -56,6 +56,11 @@ def test_a_harmless_double_run_keeps_its_lock():
     assert "Keep it" in lead["lock"]["existing"] and "Redlock and fencing" in lead["lock"]["why"]
     for invitation in ("remove", "no lock", "not needed"):
         assert invitation not in str(lead).lower()
+
+
+def test_a_team_without_redis_shares_its_locks_through_the_database():
+    source = snippets("laravel", redis="no")["lock_has_no_effect local"]
+    assert source.splitlines()[-1] == "CACHE_STORE=database"
 
 
 @needs("mysql", "redis")
