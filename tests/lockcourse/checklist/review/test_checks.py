@@ -40,6 +40,13 @@ def log_commands(database: str) -> list[str]:
     return commands(next(step for step in view["lead"]["steps"] if "log one run" in step))
 
 
+@pytest.mark.parametrize("database", ["mysql", "mariadb", "postgresql", "sqlite"])
+def test_the_row_checks_cover_every_writer(database: str) -> None:
+    answers = {"recipe": "lock_has_no_effect", "lock_has_no_effect.lock": "row"}
+    view = result_view(answers | {"stack_framework": "php", "stack_database": database})
+    assert any("Every writer" in step for step in view["lead"]["steps"])
+
+
 @contextmanager
 def own_server(database: str) -> Iterator[MariaServer]:
     """A server whose global settings may change. Our usual MariaDB has no system tables."""
