@@ -94,6 +94,7 @@ def lists_only_real_waits(
     On MariaDB, SKIP LOCKED and an UPDATE at READ COMMITTED (a semi-consistent read) queue a request
     for each locked row, and withdraw it to skip the row. The status lists that as a wait, but the
     server's counter includes only transactions that sleep. MySQL queues no such request.
+    The counter also omits some waits within a foreign key's cascade, so False proves nothing.
 
     Known gap: the counter covers the whole server, so another application's sleeping transaction
     can be mistaken for one of ours.

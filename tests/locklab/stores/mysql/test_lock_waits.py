@@ -1,10 +1,13 @@
 """A statement counts as blocked only if it really waits, whatever the server lists meanwhile."""
 
+import re
+
 import pytest
 
-from locklab import replay
+from locklab import explore, replay
 from locklab.engine.model.commands import Ended, Waiting
 from locklab.stores import mariadb
+from locklab.stores.mysql import lock_waits, tables
 from locklab.stores.mysql.backend import Backend
 
 pytestmark = pytest.mark.needs("mariadb")
@@ -106,3 +109,49 @@ def test_each_kind_of_real_wait_is_seen(held, requested):
     trace = after_transaction(mariadb(*ORDERS), [held], requested)
     assert isinstance(trace.pending["B"], Waiting)
     assert trace.pending["B"].until.startswith("A unlocks")
+
+
+def test_a_wait_within_a_cascade_is_seen():
+    """MariaDB lists this wait, but does not count it."""
+    cascading = [sql.replace("shop (id)", "shop (id) ON DELETE SET NULL") for sql in ORDERS]
+    held = "SELECT id FROM sale WHERE shop IS NULL FOR UPDATE"
+    trace = after_transaction(mariadb(*cascading), [held], "DELETE FROM shop WHERE id = 1")
+    assert trace.pending["B"].until.startswith("A unlocks")
+
+
+@pytest.mark.mariadb_only
+def test_an_uncounted_request_that_moves_from_row_to_row_is_never_believed(monkeypatch):
+    rows, run_sql = list(range(1000, 1020)), Backend.run_sql
+
+    def on_the_next_row(session, sql):
+        result = run_sql(session, sql)
+        if "INNODB STATUS" in str(sql) and "LOCK WAIT" in result[0][0][2] and rows:
+            return [[("InnoDB", "", re.sub(r"(?<=heap no )\d+", str(rows.pop()), result[0][0][2]))]]
+        return result
+
+    monkeypatch.setattr(Backend, "run_sql", on_the_next_row)
+    monkeypatch.setattr(lock_waits, "lists_only_real_waits", lambda *arguments: False)
+    monkeypatch.setattr(tables, "_MAX_DOUBTFUL_POLLS", 5)
+    trace = after_transaction(mariadb(*ORDERS), [SELL], SELL)
+    assert not rows
+    assert trace.pending["B"].until == "A unlocks sale 1"
+
+
+@pytest.mark.timeout(120)
+def test_an_alter_table_that_waits_for_a_child_table_is_undone():
+    """MariaDB cannot cancel it. If its column were left behind, the next ALTER would fail."""
+    workers = {
+        "A": running("BEGIN", "INSERT INTO sale VALUES (2, 5, 0)", "COMMIT"),
+        "B": running("ALTER TABLE shop ADD COLUMN note INTEGER"),
+    }
+
+    def has_the_sale_and_the_column(lab):
+        rows = lab.shared.db.execute("SELECT note FROM shop JOIN sale ON shop = shop.id").rows
+        return None if len(rows) == 2 else f"the sales are {rows}"
+
+    result = explore(
+        workers,
+        setup=lambda lab: setattr(lab.shared, "db", mariadb(*ORDERS)),
+        check=has_the_sale_and_the_column,
+    )
+    assert result.verdict == "holds within bounds"
