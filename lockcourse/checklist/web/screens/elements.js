@@ -76,5 +76,5 @@ export function linkLibraryNotes(app) {
 }
 
 export function errataNote(app) {
-  return h("p.soft.errata", "If you copied code from an earlier release, check the ", manualLink(app, "errata", "errata"), " for corrections.");
+  return h("p.soft.errata", "The code here includes all our corrections. For code that you copied from an earlier release, see the ", manualLink(app, "errata", "errata"), ".");
 }
