@@ -14,11 +14,13 @@ redis_calls   what each Redis command read and wrote, also in a transaction or s
 trace         a complete execution, formatted for the user
 exchanges     the commands of a trace, paired with their replies
 verdict       verdicts, doubts, and the reasons why a search stops early
+violations    the facts that a violation states, as fields
 reasons       the code and the sentences of each reason for "undecided"
 doubts        which of several doubts are worth reporting
 leftovers     what a refused worker has left behind, as the condition of a pass
 timestamps    lease deadlines that are stored as values instead of TTLs
 symfony_entries the times that Symfony Cache packs into an entry
+session_keys  the keys in which two stored sessions differ
 value_guesses the guesses that recognize a generated value by its shape
 shapes        masks that decide whether two commands are the same, apart from their values
 start_time    the choice of a start time that suits the initial data

@@ -7,7 +7,7 @@ A quota and a rate limit send the same commands:
 
 That is right for a rate limit, but uses up a quota. Only the user can tell which it is, so the pass
 begins with this condition. A user who ignores the key gets a plain pass, and one who forbids it as
-a leftover gets a failure.
+a leftover gets a failure. A forbidden pattern that matches nothing written gets a warning.
 
 Known gap: nothing is reported about a row, or about a value that another worker has deleted or
 replaced by the end.
@@ -16,19 +16,27 @@ replaced by the end.
 from __future__ import annotations
 
 import glob
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from locklab.engine.invariants.name_guesses import is_session, throttle_keys
 from locklab.engine.invariants.serial.cache_entries import CacheEntries
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
-from locklab.engine.invariants.serial.comparison.records import Record, records_of
-from locklab.engine.invariants.serial.net_changes import TTL, UNCHANGED, Change, is_increment
+from locklab.engine.invariants.serial.comparison.records import Kind, Record, records_of
+from locklab.engine.invariants.serial.net_changes import (
+    TTL,
+    UNCHANGED,
+    Change,
+    is_increment,
+    written_locations,
+)
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.leftovers import Action, Cause, Leftover
 from locklab.engine.model.response import response_in
 from locklab.engine.model.store import without_database
+from locklab.engine.model.transitions import matches
+from locklab.engine.search.findings import Findings
 
 
 def find_leftovers(
@@ -53,6 +61,50 @@ def find_leftovers(
             pattern = narrow_pattern(serial, record)
             role = " (Laravel's rate limiter)" if name in throttle_keys(overlay(contents)) else ""
             yield change.worker, record, Leftover(cause, action, pattern, actor, role)
+
+
+def record_writes(serial: SerialExecutions, history: History, forbidden: Ignored) -> None:
+    """Note which forbidden patterns match what a schedule wrote, whether or not it is left over."""
+    findings = serial.space.findings
+    for record in _written_records(serial, history):
+        forbidden.covers(record)  # This adds to `matched`.
+        if not record.table:
+            findings.written_keys.add(without_database(record.container))
+    for pattern in forbidden.patterns:
+        findings.forbidden[pattern] = (
+            findings.forbidden.get(pattern) or pattern in forbidden.matched
+        )
+
+
+def _written_records(serial: SerialExecutions, history: History) -> Iterator[Record]:
+    """Yield records without values, because a key or row may be gone by the end."""
+    databases = tuple(f"{name}." for name in serial.space.store_states.stores if name != "redis")
+    for change in history.changes:
+        for table in change.tables:
+            yield Record(Kind.ROW, f"{change.location[0]}.{table}", "", ())
+        for location in written_locations(change):
+            table, _, row = location[0].partition(" ")
+            if row and table.startswith(databases):
+                yield Record(Kind.ROW, table, row, ())
+            elif f"{location[0]}." not in databases:  # Those only track a transaction.
+                yield Record(Kind.VALUE, "", location[0], (), location=location)
+
+
+def unmatched_leftovers(findings: Findings) -> tuple[tuple[str, str], ...]:
+    """Return each forbidden pattern that matches nothing written, with a correction or ""."""
+    unmatched = (pattern for pattern, has_match in findings.forbidden.items() if not has_match)
+    return tuple((each, _with_prefix(each, findings.written_keys)) for each in unmatched)
+
+
+def _with_prefix(pattern: str, keys: Iterable[str]) -> str:
+    """Add the shortest prefix with which the pattern matches a key, or return "".
+
+    >>> _with_prefix("quota:*", ["shop-total", "shop-quota:today"])
+    'shop-quota:*'
+    """
+    prefixes = (key[:n] for key in keys for n in range(len(key)) if matches(key[n:], pattern))
+    prefix = min(sorted(prefixes), key=len, default="")
+    return prefix and glob.escape(prefix) + pattern
 
 
 def narrow_pattern(serial: SerialExecutions, record: Record) -> str:

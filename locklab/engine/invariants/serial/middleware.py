@@ -12,10 +12,12 @@ from __future__ import annotations
 import math
 import re
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from itertools import chain
 
 from locklab.engine.invariants.name_guesses import is_session, throttle_keys
+from locklab.engine.invariants.serial.comparison.differences import Difference
 from locklab.engine.invariants.serial.comparison.records import Record, records_of
 from locklab.engine.invariants.serial.leftovers import narrow_pattern
 from locklab.engine.invariants.serial.net_changes import (
@@ -27,6 +29,8 @@ from locklab.engine.invariants.serial.net_changes import (
 from locklab.engine.invariants.serial.outcome.history import History, is_within
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.contents import overlay
+from locklab.engine.model.formatting import format_value
+from locklab.engine.model.session_keys import KeyChange, differing_keys
 from locklab.engine.model.verdict import Doubt, Reason
 
 #: The lengths in PHP's serialize(), which change with anything that is added.
@@ -34,6 +38,12 @@ _LENGTH = re.compile(r"\b[asO]:\d+:")
 _MESSAGE_KEYS = {"errors", "error"}
 SESSION = "a message in its session, as from back()->withErrors()"
 THROTTLE = "its count in Laravel's rate limiter, as from the throttle middleware"
+_KEY_CHANGES = {
+    KeyChange.MISSING: "lacks",
+    KeyChange.EXTRA: "also has",
+    KeyChange.CHANGED: "has another value for",
+}
+_KEYS_MAX = 8  # for each kind of change
 
 
 def without_unchanged_sessions(
@@ -55,6 +65,24 @@ def without_unchanged_sessions(
                 kept |= {change} if change.tables else set()
                 sessions.append(record)
     return history._replace(changes=kept), sessions
+
+
+def has_got_through(
+    serial: SerialExecutions, store_state: int, history: History, worker: str
+) -> bool:
+    """Whether a worker has written all that it writes alone, and any side effect has happened."""
+    if (alone := serial.run_alone(worker, serial.start)) is None:
+        return False
+    if any(event.name == "effect" for event in alone.events) and not history.effects:
+        return False
+    now_ms = serial.now_ms(store_state)
+    work = {
+        record.location
+        for record in chain(*serial.comparison.delta(alone.store_state))
+        if (record.expires_at_ms or math.inf) >= now_ms  # The history forgets an expired key.
+    }
+    written = {each.location for each in history.changes if each.worker == worker}
+    return work - serial.locks <= written
 
 
 def middleware_data(
@@ -93,6 +121,48 @@ def patterns_for_all(serial: SerialExecutions, found: dict[str, list[Record]]) -
 def as_doubt(found: dict[str, list[Record]], patterns: tuple[str, ...]) -> Doubt:
     details = {"data": ", and ".join(sorted(found))}
     return Doubt(Reason.MIDDLEWARE_DATA, details, retry_with={"ignore": patterns})
+
+
+def describe_difference(serial: SerialExecutions, store_state: int, difference: Difference) -> str:
+    """Name the keys in which a session differs, because a report masks its encoded payload."""
+    actual, expected = difference.actual, difference.expected
+    if not (actual and expected and is_session(actual)):
+        return str(difference)
+    workers, now_ms = serial.worker_names, serial.now_ms(store_state)
+    groups = [workers, *(workers - {each} for each in sorted(workers))]
+    states = (state for group in groups for state in serial.final_states(group, now_ms))
+    ours = _stored_values(serial, [store_state], actual)
+    theirs = _stored_values(serial, states, expected)
+    columns = [cell.column for n, cell in enumerate(actual.cells) if n in difference.cells]
+    for column in (each for each in columns if each in ours and each in theirs):
+        if keys := differing_keys(ours[column], theirs[column]):
+            changes = list(_describe_keys(keys))
+            if others := [each for each in columns if each != column]:
+                changes.append(f"differs in the row's {', '.join(others)}")
+            return f"in this schedule, the session in {difference.subject} {'; it '.join(changes)}"
+    return str(difference)
+
+
+def _stored_values(
+    serial: SerialExecutions, states: Iterable[int], record: Record
+) -> dict[str, bytes | str]:
+    """Find a record's strings by column. Its own cells have labels and escapes in their place."""
+    name = record.location[0]
+    for state in states:
+        key = serial.contents(state).get(name)
+        if key and record in records_of(name, key):
+            row = key.table_row
+            cells = zip(row.columns, row.values, strict=False) if row else [("", key.value)]
+            return {column: value for column, value in cells if isinstance(value, bytes | str)}
+    return {}
+
+
+def _describe_keys(keys: dict[str, KeyChange]) -> Iterator[str]:
+    for change, verb in _KEY_CHANGES.items():
+        names = [key.encode(errors="backslashreplace") for key in keys if keys[key] is change]
+        if shown := ", ".join(f'"{format_value(name)}"' for name in names[:_KEYS_MAX]):
+            rest = len(names) - _KEYS_MAX
+            yield f"{verb} {shown}" + (f" and {rest} more" if rest > 0 else "")
 
 
 def _session_in(serial: SerialExecutions, store_state: int, target: str) -> Record | None:

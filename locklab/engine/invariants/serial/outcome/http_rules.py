@@ -7,6 +7,7 @@ from urllib.parse import urlsplit
 from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE
 from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
+from locklab.engine.invariants.serial.outcome.excuses import OMISSION, judge
 from locklab.engine.invariants.serial.outcome.response_summary import (
     compare_responses,
     responses_in,
@@ -55,7 +56,11 @@ def _was_sent_back(baseline: Baseline, final: FinalState, worker: str) -> bool:
     """
     evidence, success = Evidence(baseline, final, worker), _success_of(baseline, worker)
     ours = evidence.response
-    if not (ours and success and ours.location and evidence.met_conflict):
+    if not (ours and success and ours.location):
+        return False
+    # A wait for a row lock is no conflict, so such a loser looks like a request that took another
+    # path to success. It gets the benefit of the doubt only if that cannot end in a pass.
+    if not (evidence.met_conflict or judge(evidence, OMISSION)):
         return False
     written = {each.location for each in final.history.changes if each.worker == worker}
     has_message = bool(written - baseline.serial.locks - {NON_COUNTER_WRITE})

@@ -4,6 +4,7 @@ import pytest
 
 from locklab import LabkitError, correct_lock, explore, mutual_exclusion, serializable_outcome
 from locklab.engine.report import HOLDS
+from locklab.stores import sqlite
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
 
 pytestmark = pytest.mark.slow(portable=True)
@@ -100,6 +101,44 @@ def test_undoing_the_write_passes_with_the_option():
 
     result = check(given_back, serializable_outcome.forbidding_leftover("quota"))
     assert str(result).startswith("PASSED: ")
+    assert not result.option_warnings
+
+
+@pytest.mark.parametrize("invariant", [serializable_outcome, correct_lock])
+@pytest.mark.parametrize(
+    "pattern, correction", [("quota:1", "shop-quota:1"), ("quota:*", "shop-quota:*"), ("qouta", "")]
+)
+def test_a_pattern_that_matches_no_written_key_gets_a_warning(invariant, pattern, correction):
+    forbidding = invariant.forbidding_leftover(pattern, "total")
+    result = check(lambda me: me.redis.incr("shop-quota:1") and locked(me), forbidding)
+    assert (result.verdict, result.unmatched_leftovers) == (HOLDS, ((pattern, correction),))
+    warning = str(result).splitlines()[1]
+    assert warning.startswith("Warning: ")
+    assert (f".forbidding_leftover({correction!r})" in warning) == bool(correction)
+
+
+def test_data_that_is_gone_by_the_end_was_still_written():
+    def setup(lab):
+        shop(lab)
+        lab.shared.db = sqlite("CREATE TABLE holds (name TEXT PRIMARY KEY)")
+
+    def worker(me):
+        me.shared.db.execute("INSERT INTO holds VALUES (?)", me.name)
+        me.redis.hset("visitors", me.name, "here")
+        result = locked(me)
+        me.redis.hdel("visitors", me.name)
+        me.shared.db.execute("DELETE FROM holds WHERE name = ?", me.name)
+        return result
+
+    invariant = serializable_outcome.forbidding_leftover("lock", "holds", "visitors.A", "fee")
+    result = explore(worker, setup=setup, check=invariant, pauses=0)
+    assert result.unmatched_leftovers == (("fee", ""),)
+
+
+def test_a_search_that_stops_early_does_not_call_a_pattern_unmatched():
+    result = check(quota, serializable_outcome.forbidding_leftover("quota", "fee"))
+    assert result.stop
+    assert not result.option_warnings
 
 
 def test_a_shared_fresh_entry_needs_no_condition():

@@ -1,6 +1,8 @@
 """A refused request's session and throttle cause no false alarm, and hide no lost update."""
 
+import base64
 import json
+import re
 
 import pytest
 
@@ -111,11 +113,95 @@ def test_a_change_that_is_saved_twice_is_still_a_change():
     def worker(me):
         result = locked(me)
         for _ in range(2):
-            me.redis.set(f"session:{me.name}", me.token(), ex=7200)
-            me.redis.set(f"session:{me.name}", me.redis.get(f"session:{me.name}"), ex=7200)
+            me.redis.set("session:A", "seen", ex=7200)
         return result
 
-    assert check(worker).verdict != HOLDS
+    assert check(worker).verdict == VIOLATED
+
+
+def add(me):
+    me.redis.incrby("total", 10)
+
+
+def read_and_write(me):
+    me.redis.set("total", int(me.redis.get("total")) + 10)
+
+
+@pytest.mark.parametrize("work, verdict", [(add, HOLDS), (read_and_write, VIOLATED)])
+def test_an_unchanged_session_passes_after_a_pause_unless_the_lease_matters(work, verdict):
+    def worker(me):
+        result = locked(me, work=work)
+        me.redis.set(f"session:{me.name}", "ana")
+        return result
+
+    def setup(lab):
+        lab.redis.mset({"total": 0, "session:A": "ana", "session:B": "ana"})
+
+    result = explore(worker, setup=setup, check=serializable_outcome, pauses=1, first=True)
+    assert result.verdict == verdict
+
+
+def saves_after_waiting(key="session:{}", ttl=7200):
+    """Wait for the lock, so that every refusal comes after time has passed."""
+
+    def worker(me):
+        value = me.redis.get(name := key.format(me.name))
+        if (result := locked(me)) == "busy":
+            me.sleep(2)
+        me.redis.set(name, value, ex=7200 if result == "done" else ttl)
+        return result
+
+    return worker
+
+
+@pytest.mark.parametrize(
+    "worker, verdict",
+    [
+        (saves_after_waiting(), HOLDS),
+        (saves_after_waiting(ttl=7201), VIOLATED),
+        (saves_after_waiting(ttl=60), VIOLATED),
+        (saves_after_waiting("draft:{}"), VIOLATED),
+    ],
+    ids=["restarted", "time is granted", "cut short", "heartbeat or lease of another name"],
+)
+def test_a_later_save_may_only_restart_the_ttl_of_a_session(worker, verdict):
+    assert check(worker).verdict == verdict
+
+
+@pytest.mark.parametrize("work", [add, lambda me: me.effect("charge")], ids=["data", "effect"])
+def test_a_session_does_not_excuse_that_all_workers_wait_in_vain(work):
+    def worker(me):
+        session = me.redis.get(f"session:{me.name}")
+        me.redis.incr("lock")
+        if is_alone := me.redis.get("lock") == "1":
+            work(me)
+        else:
+            me.sleep(2)
+        me.redis.decr("lock")
+        me.redis.set(f"session:{me.name}", session, ex=7200)
+        return "done" if is_alone else "busy"
+
+    assert check(worker).verdict == VIOLATED
+
+
+def test_a_doubt_names_the_keys_of_an_encoded_session():
+    def encoded(session):
+        return base64.b64encode(json.dumps(session).encode()).decode()
+
+    def setup(lab):
+        lab.shared.db = sqlite(
+            "CREATE TABLE sessions (id TEXT PRIMARY KEY, payload TEXT)",
+            f"INSERT INTO sessions VALUES ('ana', '{encoded({'cart': {'tea': 1}})}')",
+        )
+
+    def worker(me):
+        [[payload]] = me.shared.db.execute("SELECT payload FROM sessions")
+        cart = json.loads(base64.b64decode(payload))["cart"] | {me.name: 1}
+        me.shared.db.execute("UPDATE sessions SET payload = ?", encoded({"cart": cart}))
+        return Response(200)
+
+    problem = check(worker, setup=setup).leading_doubt.problem
+    assert re.search(r'row ana of db.sessions lacks "cart.[AB]"\.', problem)
 
 
 @pytest.mark.parametrize(
@@ -164,3 +250,27 @@ def test_a_redirect_back_is_not_a_second_success(target, has_message, verdict):
         return Response(302, location="/thanks") if is_left else Response(422)
 
     assert check(worker).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    "output, is_marked, verdict",
+    [("log", False, "undecided"), ("compare", False, "undecided"), ("compare", True, VIOLATED)],
+)
+def test_a_redirect_without_a_conflict_never_passes(output, is_marked, verdict):
+    """Without a conflict, /form may be a second way to succeed. A mark would excuse the worker."""
+
+    def worker(me):
+        if me.redis.get("total") == "1":
+            return Response(403, output=output)
+        if me.redis.eval(claim, 1, "total") != "won":
+            me.redis.set(f"session:{me.name}", "again", ex=7200)
+            return Response(302, location="/form", output=output)
+        if is_marked:
+            me.redis.set("total", 1)
+        return Response(302, location="/thanks", output=output)
+
+    claim = (
+        "if redis.call('get', KEYS[1]) ~= '0' then return 'lost' end "
+        f"redis.call('set', KEYS[1], '{'claimed' if is_marked else 1}') return 'won'"
+    )
+    assert check(worker, serializable_outcome.ignoring("session:*")).verdict == verdict
