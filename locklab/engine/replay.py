@@ -104,6 +104,7 @@ class Execution:
             lock_keys=frozenset(
                 key for check in program.checks.about_locks for key in check.start.locks.keys
             ),
+            checks_lock=bool(program.checks.about_locks),
             start=self.space.store_states.contents(self.space.start[STORE_STATE]),
             early_output=tuple(
                 (worker, event["text"])

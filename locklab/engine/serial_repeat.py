@@ -6,12 +6,12 @@ That looks like a race, and invites a lock, even if a second run would repeat th
 
 from __future__ import annotations
 
-from locklab.engine.invariants.builtin import one_effect_per_key
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.model.trace import Trace
+from locklab.engine.model.violations import Breach, Violation
 from locklab.engine.program import Program
 from locklab.engine.replay import Execution
 from locklab.engine.search.state_space import StateSpace
@@ -25,13 +25,15 @@ def serial_repeat(program: Program, space: StateSpace, found: Trace) -> Schedule
 
     Python functions keep the shortest schedule, because lessons ask for it.
     """
-    broken = str(found.broken)
-    is_repeat = one_effect_per_key.name in str(found.rule) and "repeated the operation" in broken
+    repeat = found.violation
+    is_repeat = repeat.rule is Breach.REPEATED_EFFECT
     is_plain = all(step.move.kind == moves.RUN for step in found.steps)
     if not (space.has_external_worker and is_repeat and is_plain and found.steps):
         return None
-    late = broken.split()[0]
-    first = next((name for name in space.worker_names if f"which {name} had" in broken), late)
+    first, late = repeat.workers
+    # A thread, or a worker that repeats its own effect, cannot be run after the other one.
+    if first == late or not {first, late} <= set(space.worker_names):
+        return None
     execution = Execution(program, space)
     try:
         for worker in first, late:
@@ -42,7 +44,13 @@ def serial_repeat(program: Program, space: StateSpace, found: Trace) -> Schedule
     schedule = Schedule(step.move for step in execution.steps)
     has_finished = isinstance(space.pending(execution.state)[first], Ended)
     is_new = list(schedule) != [step.move for step in found.steps]
-    return schedule if execution.broken == broken and has_finished and is_new else None
+    again = Violation.of(execution.broken)
+    is_same = (again.rule, again.workers, again.effects) == (
+        repeat.rule,
+        repeat.workers,
+        repeat.effects,
+    )
+    return schedule if is_same and has_finished and is_new else None
 
 
 def _run(execution: Execution, worker: str) -> bool:

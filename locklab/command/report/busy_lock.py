@@ -53,7 +53,7 @@ def fatal_refusals(trace: Trace) -> Iterator[FatalRefusal]:
 
 def _has_failed(worker: str, trace: Trace) -> bool:
     ended = trace.pending[worker]
-    if not (isinstance(ended, Ended) and f"worker {worker} " in str(trace.broken)):
+    if not (isinstance(ended, Ended) and trace.violation.blames(worker)):
         return False
     response = response_in(ended)
     return response.is_failure if response else ended.how == RAISED

@@ -7,7 +7,10 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from locklab.command.report.races import Operation
-from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY
+from locklab.engine.invariants.serial.outcome.conflicts import (
+    DUPLICATE_KEY,
+    is_caused_by,
+)
 from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model.commands import RAISED, Ended
 from locklab.engine.model.exchanges import Exchange, exchanges
@@ -57,7 +60,7 @@ def is_uncaught(trace: Trace, rejected: Operation) -> bool:
     ending = trace.pending.get(rejected.worker)
     response = responses_in(trace.pending).get(rejected.worker)
     has_failed = (
-        DUPLICATE_KEY in str(trace.broken)
+        is_caused_by(trace.violation, DUPLICATE_KEY)
         or (isinstance(ending, Ended) and ending.how == RAISED)
         or (response is not None and response.is_failure)
     )

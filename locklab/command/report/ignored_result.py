@@ -169,5 +169,5 @@ def _effects_in(step: Transition, worker: str, trace: Trace) -> Iterator[str]:
     """Yield those of a worker's effects and emails in one step that the violation names."""
     for event in (event for turn in step.turns if turn.worker == worker for event in turn.events):
         name = event.email or (event.name == "effect" and event["key"])
-        if name and str(name) in str(trace.broken):
+        if name and trace.violation.concerns_effect(str(name)):
             yield str(name)

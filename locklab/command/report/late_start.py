@@ -10,12 +10,12 @@ from typing import NamedTuple
 
 from locklab.command.report.advice import Advice, Cause
 from locklab.command.report.races import Operation
-from locklab.engine.invariants.builtin import one_effect_per_key
 from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.formatting import duration
 from locklab.engine.model.trace import Step, Trace
+from locklab.engine.model.violations import Breach
 
 
 class RepeatedRun(NamedTuple):
@@ -38,7 +38,7 @@ def _late_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
     for first, late in trace.worker_names, trace.worker_names[::-1]:
         if not (start := _late_start(trace, late)):
             continue
-        if one_effect_per_key.name in str(trace.rule) and _repeats_effect(trace, first, late):
+        if _repeats_effect(trace, first, late):
             advice = Advice.KEY_PER_PERIOD
         elif _repeats_write(damage, first, start):
             advice = Advice.RECORDED_RUN
@@ -52,8 +52,6 @@ def _late_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
 
 def _second_delivery(trace: Trace) -> RepeatedRun | None:
     """A worker repeated an effect after the others had finished."""
-    if one_effect_per_key.name not in str(trace.rule):
-        return None
     for first, late in permutations(trace.worker_names, 2):
         own = [step for step in trace.steps if step.move.worker == late]
         if own and _repeats_effect(trace, first, late) and _runs_alone(trace, own[0]):
@@ -85,8 +83,8 @@ def _late_start(trace: Trace, worker: str) -> Step | None:
 
 def _repeats_effect(trace: Trace, first: str, late: str) -> bool:
     """Ask the violation, because an effect before a worker's first command belongs to no step."""
-    broken = str(trace.broken)
-    return broken.startswith(f"{late} ") and f"which {first} had" in broken
+    violation = trace.violation
+    return violation.rule is Breach.REPEATED_EFFECT and violation.workers == (first, late)
 
 
 def _repeats_write(damage: list[Operation], first: str, start: Step) -> bool:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from locklab.command.report.advice import Advice
-from locklab.command.report.diagnosis import Diagnosis, is_mentioned
+from locklab.command.report.diagnosis import Diagnosis, is_damaged
 from locklab.command.report.races import Operation, operations
 from locklab.command.report.sources import innermost_middleware
 from locklab.engine.model import schedule as moves
@@ -37,7 +37,7 @@ class Middleware:
         frames = {n: frame for n, stack in stacks.items() if (frame := innermost_middleware(stack))}
         accesses = operations(trace)
         writes = [each for each in accesses if each.is_write]
-        damaged = {each.target for each in writes if is_mentioned(each, trace)}
+        damaged = {each.target for each in writes if is_damaged(each, trace)}
         first = next((frames.get(each.step) for each in writes if each.target in damaged), None)
         if first is None or not trace.serial_runs:  # only that comparison can ignore data
             return None

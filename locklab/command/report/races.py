@@ -300,7 +300,7 @@ def versions_of_wrong_row(trace: Trace, store: str, table: str) -> tuple[Row, ..
         for step in trace.steps
         for side in differences(step.transition.before, step.transition.after)
         for row in _rows_in(side, store, table)
-        if f"row {row.key} of {store}.{table} ".lower() in str(trace.broken).lower()
+        if trace.violation.concerns_row(store, table, row.key)
     )
 
 

@@ -14,6 +14,7 @@ from string import ascii_uppercase
 from typing import Any
 
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.violations import Breach, Violation
 from locklab.engine.search.solo import Sleep, run_alone
 from locklab.engine.search.state_space import STORE_STATE, State, StateSpace
 
@@ -94,9 +95,10 @@ def slots_released_check(number: int) -> Callable[[StateSpace], Callable[[Any, S
             if final >= initial:
                 return None
             remaining = f"only {final}" if final else "none"
-            return (
+            return Violation(
                 f"{remaining} of {initial} slots can be acquired again "
-                "after all workers have finished"
+                "after all workers have finished",
+                Breach.LOCK,
             )
 
         return check

@@ -26,6 +26,7 @@ from locklab.engine.model.redis_calls import Access, Action
 from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Reason
+from locklab.engine.model.violations import Breach, Place, Violation
 
 _FILL_HINT = (
     "Both stored the same value with a TTL, which is harmless in a cache. If this key is a "
@@ -69,7 +70,9 @@ def watch_updates(
         judgement = _judge(read, accesses, step)
         if judgement is Judgement.VIOLATION:
             write = f"{worker} wrote {read.key} based on a stale read"
-            return memory, f"{write}, so {read.changed_by}'s update is lost"
+            text = f"{write}, so {read.changed_by}'s update is lost"
+            workers, data = [worker, read.changed_by], [Place(read.key)]
+            return memory, Violation(text, Breach.DATA, workers=workers, data=data)
         if judgement is Judgement.UNCLEAR and suspicion is None:
             hint = _FILL_HINT if _repeats_fill(read, step) else None
             suspicion = Suspicion(Reason.POSSIBLE_LOST_UPDATE, worker, read.key, hint)

@@ -30,6 +30,7 @@ from locklab.engine.model.commands import Argv
 from locklab.engine.model.redis_calls import Access, Action
 from locklab.engine.model.transitions import Transition, refusals, written_keys
 from locklab.engine.model.verdict import Reason
+from locklab.engine.model.violations import Breach, Place, Violation
 
 
 class Attempt(NamedTuple):
@@ -73,7 +74,8 @@ def watch_attempts(
             judgement = _judge(access, attempt, memory, step)
             if judgement is Judgement.VIOLATION:
                 name = f"{key} {access.member}".strip()
-                return memory, f"{worker} cannot acquire {name} because it already holds it"
+                text = f"{worker} cannot acquire {name} because it already holds it"
+                return memory, Violation(text, Breach.LOCK, workers=[worker], data=[Place(key)])
             if judgement is Judgement.UNCLEAR and suspicion is None:
                 suspicion = Suspicion(Reason.POSSIBLE_SELF_DEADLOCK, worker, key)
     return Attempts(owners(memory.locks, step, covers), attempts, suspicion), None

@@ -11,9 +11,7 @@ The layouts are those of Symfony 6.1 and later, in `Traits/ValueWrapper.php` and
 from __future__ import annotations
 
 import re
-
-#: Stands between the expiry and the computation time, in ms.
-BEFORE_COMPUTATION_TIME = " in Symfony Cache, computed in "
+from typing import NamedTuple
 
 #: The Unix times from which the two layouts count the expiry.
 _WRAPPED_EPOCH_S, _TAG_AWARE_EPOCH_S = 1_648_206_727, 1_527_506_807
@@ -26,12 +24,40 @@ _WRAPPED = re.compile(
 _TAG_AWARE = re.compile(rb"\x9d(?!\0{8})(.{4})(\0.{3})_(.*)", re.DOTALL)
 
 
-def with_readable_times(entry: bytes) -> bytes | None:
+class Entry(NamedTuple):
+    """`contents` has the serialized value and its tags."""
+
+    contents: bytes
+    expiry_s: int
+    computation_ms: int
+
+    @property
+    def readable(self) -> bytes:
+        """The contents, followed by the times. The computation time must be the last number."""
+        note = (
+            f" (expires at {self.expiry_s} in Symfony Cache, computed in {self.computation_ms} ms)"
+        )
+        return self.contents + note.encode()
+
+
+class EntryText(str):
+    """An entry as a report shows it, which tells the comparison what its last number means."""
+
+    entry: Entry
+
+
+def with_readable_times(value: bytes) -> bytes | None:
     r"""Return an entry's value and tags, followed by its times. Return None for any other data.
 
     >>> with_readable_times(b'O:1:"\xa9":1:{s:6:"\x89#\x18\x07@\x1d";i:30;}')
     b'i:30; (expires at 1767229200 in Symfony Cache, computed in 1 ms)'
     """
+    entry = read_entry(value)
+    return entry.readable if entry else None
+
+
+def read_entry(entry: bytes) -> Entry | None:
+    """Unpack an entry. Return None for any other data."""
     if match := _WRAPPED.fullmatch(entry):
         times, contents = (group for group in match.groups() if group is not None)
         expiry_s = _WRAPPED_EPOCH_S + int.from_bytes(times[:4], "little")
@@ -43,5 +69,4 @@ def with_readable_times(entry: bytes) -> bytes | None:
         computation_ms, contents = int.from_bytes(match[2], "big"), match[3]
     else:
         return None
-    note = f" (expires at {expiry_s}{BEFORE_COMPUTATION_TIME}{computation_ms} ms)"
-    return contents + note.encode()
+    return Entry(contents, expiry_s, computation_ms)

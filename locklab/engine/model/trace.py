@@ -32,6 +32,7 @@ from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.transitions import Transition, Turn
 from locklab.engine.model.verdict import Doubt
+from locklab.engine.model.violations import Violation
 from locklab.engine.model.writing import write_atomically
 
 
@@ -118,6 +119,7 @@ class Trace:
         lock_keys: the keys that `correct_lock` has recognized as locks.
         is_redacted: whether text that is derived from the underlying data must hide secrets.
         undefined_names: the names in `call` that the user's code has not defined or imported.
+        checks_lock: whether `correct_lock` is among the invariants.
     """
 
     worker: str
@@ -140,6 +142,12 @@ class Trace:
     lock_keys: frozenset[str] = frozenset()
     is_redacted: bool = False
     undefined_names: frozenset[str] = field(default=frozenset(), compare=False)
+    checks_lock: bool = field(default=False, compare=False)
+
+    @property
+    def violation(self) -> Violation:
+        """The facts behind `broken`. There are none if nothing was violated."""
+        return Violation.of(self.broken, self.rule)
 
     @property
     def output(self) -> str:

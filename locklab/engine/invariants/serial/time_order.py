@@ -30,7 +30,9 @@ from locklab.engine.invariants.effects import add_effects
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult
+from locklab.engine.model import violations
 from locklab.engine.model.timestamps import DAY_S, dates
+from locklab.engine.model.violations import Breach, Violation
 
 _SOON_MS, _MUCH_LATER_MS = 2_000, 400 * DAY_S * 1_000
 
@@ -58,6 +60,12 @@ class SkippedWork(NamedTuple):
             f"{self.earlier} ends up with an earlier time than {self.later}. The next run of "
             f"worker {self.worker} then does not {self.work}, but would {SERIALLY}"
         )
+
+    def as_violation(self) -> Violation:
+        # A place with a column is in a table. The report finds its steps without any help.
+        keys = (each.container for each in (self.earlier, self.later) if not each.column)
+        data = map(violations.Place, keys)
+        return Violation(str(self), Breach.DATA, workers=[self.worker], data=data)
 
 
 class TimeOrder:

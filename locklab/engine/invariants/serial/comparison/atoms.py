@@ -6,7 +6,7 @@ import functools
 from collections.abc import Container
 from typing import NamedTuple
 
-from locklab.engine.model.symfony_entries import BEFORE_COMPUTATION_TIME
+from locklab.engine.model.symfony_entries import EntryText
 from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
 from locklab.engine.model.value_guesses import ATOM
 
@@ -61,7 +61,7 @@ class Parts(NamedTuple):
         return "#".join([*(atom.prefix for atom in self.atoms), self.suffix])
 
 
-@functools.lru_cache(maxsize=8192)
+@functools.lru_cache(maxsize=8192, typed=True)
 def split(text: str) -> Parts:
     """Split a value.
 
@@ -70,8 +70,9 @@ def split(text: str) -> Parts:
     """
     atoms, end = [], 0
     for match in ATOM.finditer(text):
-        prefix = text[end : match.start()]
-        is_duration = prefix == BEFORE_COMPUTATION_TIME and match[0].isdecimal()
-        atoms.append(Atom(prefix, DURATION if is_duration else match.lastgroup or "", match[0]))
+        atoms.append(Atom(text[end : match.start()], match.lastgroup or "", match[0]))
         end = match.end()
+    # The label of an entry in a binary format shows no times, so it ends with another atom.
+    if isinstance(text, EntryText) and atoms and atoms[-1].text == str(text.entry.computation_ms):
+        atoms[-1] = atoms[-1]._replace(kind=DURATION)
     return Parts(tuple(atoms), text[end:])

@@ -9,8 +9,12 @@ from dataclasses import dataclass
 from locklab.engine.invariants.serial.comparison.matching import Item, Renaming
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
 from locklab.engine.model.formatting import ELLIPSIS, excerpt, shortened
+from locklab.engine.model.violations import Breach, Place, Violation
 
 _MAX_COLUMNS, _MAX_WIDTH = 3, 64
+#: The steps show a key by its whole name, and Laravel's default prefix alone has 31 characters.
+_MAX_NAME_WIDTH = 250
+_SERIALLY = "if the workers ran one at a time"
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +46,7 @@ class Difference:
 
     @property
     def subject(self) -> str:
-        table, name = self.record.table, shortened(self.record.qualified_name, _MAX_WIDTH)
+        table, name = self.record.table, shortened(self.record.qualified_name, _MAX_NAME_WIDTH)
         if not table:
             return name
         return f"row {name} of {table}" if name else f"a row of {table}"
@@ -70,12 +74,19 @@ class Difference:
         )
 
     def __str__(self) -> str:
+        return self._sentence(_SERIALLY)
+
+    def as_violation(self, condition: str = _SERIALLY) -> Violation:
+        """`condition` says when the record would have its expected value."""
+        record = self.record
+        place = Place(record.container, bool(record.table), record.name if record.table else "")
+        return Violation(self._sentence(condition), Breach.DATA, data=[place])
+
+    def _sentence(self, condition: str) -> str:
         actual, _ = self._predicate(self.actual, self.expected)
         _, expected = self._predicate(self.expected, self.actual)
-        return (
-            f"{self.subject} {actual} at the end, but would {expected} "
-            "if the workers ran one at a time"
-            + (" (the same items in another order)" if self._is_reordered else "")
+        return f"{self.subject} {actual} at the end, but would {expected} {condition}" + (
+            " (the same items in another order)" if self._is_reordered else ""
         )
 
     def _predicate(self, record: Record | None, other: Record | None) -> tuple[str, str]:

@@ -14,7 +14,7 @@ from locklab.engine.invariants.serial.net_changes import values_by_location
 from locklab.engine.model.contents import differences
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.engine.model.store import Contents, Key, Stream, in_database, split_database
-from locklab.engine.model.symfony_entries import with_readable_times
+from locklab.engine.model.symfony_entries import EntryText, read_entry
 
 _DIGEST_SIZES = 16, 20, 32, 64  # in bytes: UUID or MD5, SHA-1, SHA-256 and SHA-512
 
@@ -140,6 +140,10 @@ def _text(value: Any) -> str | None:
         return f"[{', '.join(str(_text(item)) for item in value)}]"
     if not isinstance(value, bytes):
         return format_value(str(value).encode("utf-8", "backslashreplace"))
-    text, entry = format_value(value), with_readable_times(value)
+    text = format_value(value)
+    if not (entry := read_entry(value)):
+        return text
     # An entry that varies between runs has a label, which already shows what can be compared.
-    return format_value(entry) if entry and not text.startswith("token-") else text
+    shown = EntryText(text if text.startswith("token-") else format_value(entry.readable))
+    shown.entry = entry
+    return shown

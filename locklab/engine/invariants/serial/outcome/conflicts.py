@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple
 
 from locklab.engine.invariants.serial.net_changes import has_written
@@ -9,8 +10,16 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
 from locklab.engine.model.sql_errors import SqlError
 from locklab.engine.model.transitions import found_lock_held, key_of
+from locklab.engine.model.violations import Violation
 
 DUPLICATE_KEY, DEADLOCK = "a duplicate key", "a deadlock"
+SERIALIZATION_FAILURE = "a serialization failure"
+#: How the message of a user's own invariant may name each of them.
+_IN_USERS_TEXT = {
+    DUPLICATE_KEY: "a duplicate key",
+    DEADLOCK: "(?i)deadlock",
+    SERIALIZATION_FAILURE: "serialization failure|Record has changed",
+}
 #: MySQL error numbers, PostgreSQL SQLSTATEs and SQLite result codes.
 _FAILURES = {
     "1062": DUPLICATE_KEY,
@@ -19,9 +28,9 @@ _FAILURES = {
     "SQLITE_CONSTRAINT_PRIMARYKEY": DUPLICATE_KEY,
     "1213": DEADLOCK,
     "40P01": DEADLOCK,
-    "1020": "a serialization failure",
-    "40001": "a serialization failure",
-    "SQLITE_BUSY_SNAPSHOT": "a serialization failure",
+    "1020": SERIALIZATION_FAILURE,
+    "40001": SERIALIZATION_FAILURE,
+    "SQLITE_BUSY_SNAPSHOT": SERIALIZATION_FAILURE,
 }
 _LOCK_UNAVAILABLE = {"1205", "3572", "55P03", "SQLITE_BUSY"}
 _TRY_LOCK_FUNCTIONS = ("get_lock", "pg_try_advisory_")
@@ -49,6 +58,12 @@ class Request(NamedTuple):
 def failure_in(reply: bytes) -> str | None:
     """Name the conflict that aborted a statement, such as "a deadlock"."""
     return _FAILURES.get(_error_code(reply))
+
+
+def is_caused_by(violation: Violation, failure: str) -> bool:
+    """Whether a violation is that a worker failed with this conflict."""
+    is_named = re.search(_IN_USERS_TEXT[failure], violation.users_text)
+    return violation.sql_error == failure or bool(is_named)
 
 
 def is_refusal(command: Command, reply: bytes) -> bool:

@@ -16,28 +16,17 @@ from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.model.commands import RETURNED, FailedAfterResponse
 from locklab.engine.model.option_names import option
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.model.violations import Breach, Place, Violation
 
 #: The refusals that tell a client to retry, if necessary after reloading. Any other is final.
 RETRY_STATUSES = 408, 409, 412, 423, 425, 429, 503
 
 
-class Ruling(str):
-    """The text of a violation, with the number of the row that decided it."""
-
-    row: int
-
-    @classmethod
-    def of(cls, text: str, row: int) -> Ruling:
-        ruling = cls(text)
-        ruling.row = row
-        return ruling
-
-
 class Result(NamedTuple):
-    """An objection: its name in the manual, and how to build the violation's text or the doubt."""
+    """An objection: its name in the manual, and how to build the violation or the doubt."""
 
     label: str
-    finding: Callable[[Evidence], str | Doubt]
+    finding: Callable[[Evidence], Violation | Doubt]
 
 
 class Row(NamedTuple):
@@ -57,12 +46,12 @@ class Row(NamedTuple):
         """Its number in the manual."""
         return ROWS.index(self) + 1
 
-    def finding(self, evidence: Evidence) -> Ruling | Doubt:
+    def finding(self, evidence: Evidence) -> Violation | Doubt:
         assert self.result is not None
         finding = self.result.finding(evidence)
         if isinstance(finding, Doubt):
             return replace(finding, row=self.number)
-        return Ruling.of(finding, self.number)
+        return finding.decided_by(self.number)
 
 
 def _undecided(
@@ -76,19 +65,42 @@ def _undecided(
     )
 
 
-def _difference(w: Evidence) -> str:
+def _violation(w: Evidence, text: str) -> Violation:
+    violation = Violation(text, Breach.ENDING, workers=[w.worker])
+    # A worker that did not fail has handled its conflict, which then explains nothing.
+    if w.conflicts.failure and w.ending is Ending.FAILED:
+        violation.sql_error = w.conflicts.failure[0]
+    return violation
+
+
+def _difference(w: Evidence) -> Violation:
     serially = f"but would have {phrase(w.run.ended)}" if w.run else "which would not happen"
-    return f"worker {w.worker} {phrase(w.ended)}, {serially} {SERIALLY}"
+    return _violation(w, f"worker {w.worker} {phrase(w.ended)}, {serially} {SERIALLY}")
 
 
-def _crash(w: Evidence, verb: str) -> str:
+def _crash(w: Evidence, verb: str) -> Violation:
     cause = " after {} ({})".format(*w.conflicts.failure) if w.conflicts.failure else ""
-    return f"worker {w.worker} {verb}{cause}, which would not happen {SERIALLY}"
+    return _with_conflict(w, f"worker {w.worker} {verb}{cause}, which would not happen {SERIALLY}")
+
+
+def _with_conflict(w: Evidence, text: str) -> Violation:
+    """Add the conflict that aborted a statement of the worker, and that statement's table."""
+    violation = _violation(w, text)
+    if w.conflicts.failure:
+        violation.sql_error, request = w.conflicts.failure
+        violation.data = (Place(request.target, is_table=True),)
+    return violation
 
 
 def _failure(w: Evidence) -> dict[str, str]:
     assert w.failure
-    return {"failure": w.failure[0], "command": str(w.failure[1])}
+    return {"failure": _with_conflict(w, w.failure[0]), "command": str(w.failure[1])}
+
+
+def _gave_up(w: Evidence) -> dict[str, str]:
+    difference = _difference(w)
+    text = f"{difference}. It was refused a lock or a guarded write"
+    return {"difference": difference.reworded(text)}
 
 
 def _stop(circumstance: str) -> Callable[[Evidence], dict[str, str]]:
@@ -126,10 +138,7 @@ _FINAL_REFUSAL = _undecided(
     lambda w: "A client takes that status as final. Retry the work, or answer with 409 or 503.",
 )
 _DIFFERS = _undecided(Reason.OUTCOME_DIFFERS, lambda w: {"difference": _difference(w)})
-_GAVE_UP = _undecided(
-    Reason.OUTCOME_DIFFERS,
-    lambda w: {"difference": f"{_difference(w)}. It was refused a lock or a guarded write"},
-)
+_GAVE_UP = _undecided(Reason.OUTCOME_DIFFERS, _gave_up)
 
 # fmt: off
 _UNHANDLED_CONFLICT = Row(
