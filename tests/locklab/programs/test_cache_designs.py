@@ -11,8 +11,8 @@ from locklab.__main__ import main
 
 pytestmark = [pytest.mark.repeat, pytest.mark.needs("php", "virtual-time")]
 
-MANUAL = (Path(__file__).parents[3] / "docs/verdicts.md").read_text("utf-8")
-SECTION = MANUAL.partition("### Check a cache")[2].partition("###")[0]
+MANUAL = (Path(__file__).parents[3] / "docs/check-a-lock.md").read_text("utf-8")
+SECTION = MANUAL.partition("## Check a cache")[2].partition("\n## ")[0]
 [OLD_COPY_ROW] = re.findall("The others get an old copy.*", SECTION)
 PHP = """<?php
 $redis = new Redis();
