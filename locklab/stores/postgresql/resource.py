@@ -60,6 +60,8 @@ class postgres:  # noqa: N801  (used like a function)
         for number in (*self._timeouts, pooled):
             if not isinstance(number, int) or number < 0:
                 raise LabkitError(f"postgres(): {number!r} is not a non-negative integer.")
+        #: Tells symmetry reduction that the order of two BEGINs matters.
+        self.shares_connections = pooled > 0
 
     def store(self) -> Store:
         server = database_server()  # reports a missing server or driver before the imports can fail

@@ -33,8 +33,39 @@ def test_a_probe_that_runs_out_of_time_gives_up(monkeypatch):
     assert (result.verdict, result.stop.reason) == ("gave up", StopReason.TIME_LIMIT)
 
 
-def test_a_probe_that_is_too_large_still_tries_one_long_pause(monkeypatch):
+@pytest.mark.parametrize("symmetry", [False, True])
+def test_a_probe_that_is_too_large_still_tries_one_long_pause(monkeypatch, symmetry):
     monkeypatch.setattr(
         long_pauses, "search", lambda *_, **__: long_pauses.ProbeResult(complete=False)
     )
-    assert explore_nested_leases(0).cause.reason is Reason.VIOLATED_WITH_LONGER_PAUSE
+    result = explore_nested_leases(0, symmetry=symmetry)
+    assert result.cause.reason is Reason.VIOLATED_WITH_LONGER_PAUSE
+
+
+@pytest.fixture
+def probes(monkeypatch):
+    """The state space and the state limit of each probe."""
+    search, calls = long_pauses.search, []
+
+    def recorded(space, pauses, is_violation, states_max, *arguments, **options):
+        calls.append((space, states_max))
+        return search(space, pauses, is_violation, states_max, *arguments, **options)
+
+    monkeypatch.setattr(long_pauses, "search", recorded)
+    return calls
+
+
+def test_the_probe_may_visit_a_quarter_more_states_than_the_search(monkeypatch, probes):
+    monkeypatch.setattr(long_pauses, "_MIN_STATES", 0)
+    result = explore_nested_leases(0)
+    assert probes[-1][1] == result.states * 5 // 4
+
+
+@pytest.mark.parametrize(("symmetry", "first_workers"), [(False, {"A", "B"}), (True, {"A"})])
+def test_the_probe_uses_symmetry_only_on_request(probes, symmetry, first_workers):
+    result = explore_nested_leases(0, symmetry=symmetry)
+    assert result.cause.reason is Reason.VIOLATED_WITH_LONGER_PAUSE
+    space = probes[-1][0]
+    assert {
+        move.worker for move, _ in space.successors(space.start) if not move.kind
+    } == first_workers
