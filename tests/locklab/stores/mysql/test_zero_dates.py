@@ -2,9 +2,10 @@
 
 import pytest
 
-from locklab import explore, simulate
+from locklab import explore, replay, simulate
 from locklab.sql import MYSQL
 from locklab.stores import mariadb, mysql
+from locklab.stores.mysql import zero_dates
 from locklab.stores.mysql.zero_dates import zero_date_settings
 from locklab.stores.sql_commands import command
 from locklab.stores.sql_script import extract_statements
@@ -39,6 +40,15 @@ def using(database):
 )
 def test_only_a_declared_zero_date_changes_the_mode(statements, allowed):
     assert bool(zero_date_settings(statements)) == allowed
+
+
+@pytest.mark.needs("mariadb")
+def test_a_load_looks_for_zero_dates_once(monkeypatch):
+    examined = []
+    monkeypatch.setattr(zero_dates, "_stores_zero_date", examined.append)
+    database = mariadb("CREATE TABLE examined_once (d DATE)")
+    replay(lambda me: None, "", setup=using(database))
+    assert len(examined) == 1
 
 
 @pytest.mark.parametrize(
