@@ -53,7 +53,12 @@ def extract_statements(
 
 
 def read_scripts(
-    scripts: list[tuple[str, str]], dialect: str, reader: FileReader, *, empty: bool = True
+    scripts: list[tuple[str, str]],
+    dialect: str,
+    reader: FileReader,
+    *,
+    empty: bool = True,
+    may_skip_all: bool = False,
 ) -> tuple[ScriptStatement, ...]:
     """Return the statements that create and populate the database.
 
@@ -61,6 +66,7 @@ def read_scripts(
         scripts: the name and text of each file.
         reader: reads included files.
         empty: whether the database is empty before the first script.
+        may_skip_all: whether to accept scripts in which every statement is skipped.
 
     Raises:
         LabkitError: if the scripts are empty or malformed, or fill several databases.
@@ -73,7 +79,7 @@ def read_scripts(
     result = for_scratch_database(statements)
     if dialect == "postgresql":
         result = tuple(relevant_statements(result, empty=empty))
-    if result or (statements and not empty):  # A later script may only name owners.
+    if result or (statements and may_skip_all):
         return result
     raise LabkitError(
         f"{scripts[0][0]} contains no SQL statements. Add your CREATE TABLE statements."

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from locklab.command import database
 from locklab.command.database import load_database
 from locklab.engine.model.errors import LabkitError
 from locklab.sql.detection import detect_dialect
@@ -50,6 +51,14 @@ def read(tmp_path, monkeypatch):
 )
 def test_mysql_scripts(text, expected):
     assert list(extract_statements(text, "a.sql")) == expected
+
+
+def test_a_file_of_skipped_statements_is_refused_after_a_copied_database(read, monkeypatch):
+    copied = "postgresql", ("CREATE TABLE t (a INT)",)
+    monkeypatch.setattr(database, "_copy_database", lambda *arguments: copied)
+    files = {"owners.sql": "ALTER TABLE t OWNER TO forge;"}
+    with pytest.raises(LabkitError, match="owners.sql contains no SQL statements"):
+        read(files, "postgresql://localhost/shop", "owners.sql")
 
 
 def test_copy_data_is_decoded_and_distinguishes_statements(read):
