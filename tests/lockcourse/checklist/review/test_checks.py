@@ -74,8 +74,8 @@ def own_server(database: str) -> Iterator[MariaServer]:
         pytest.param("mysql", marks=[pytest.mark.needs("mysql"), pytest.mark.repeat]),
     ],
 )
-def test_the_query_log_shows_a_run_and_is_turned_off_again(database: str) -> None:
-    turn_on, read, *turn_off = log_commands(database)
+def test_the_query_log_shows_a_run_and_its_settings_are_restored(database: str) -> None:
+    save, turn_on, read, *turn_off = log_commands(database)
     with (
         own_server(database) as server,
         server.connect() as reader,
@@ -88,10 +88,12 @@ def test_the_query_log_shows_a_run_and_is_turned_off_again(database: str) -> Non
             return list(cursor.fetchall())
 
         settings = "SELECT @@global.general_log, @@global.log_output"
+        ask("SET GLOBAL log_output = 'NONE', general_log = ON")  # Neither is the default.
         before = ask(settings)
         ask("CREATE DATABASE labkit_query_log")
         application.select_db("labkit_query_log")
         ask("CREATE TABLE orders (id INT PRIMARY KEY)", application)
+        ask(save)
         ask(turn_on)  # The application is already connected, as a worker would be.
         for statement in RUN:
             ask(statement, application)
@@ -100,6 +102,8 @@ def test_the_query_log_shows_a_run_and_is_turned_off_again(database: str) -> Non
             ask(statement)
         assert [sql for thread, sql in log if thread == application.thread_id()] == RUN
         assert ask(settings) == before and ask(read) == []
+        ask(turn_off[0], application)  # A session that has saved nothing still turns the log off.
+        assert ask(settings) == [(0, "FILE")]
 
 
 @pytest.mark.needs("postgresql")
