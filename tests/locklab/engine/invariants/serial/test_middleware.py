@@ -127,7 +127,14 @@ def read_and_write(me):
     me.redis.set("total", int(me.redis.get("total")) + 10)
 
 
-@pytest.mark.parametrize("work, verdict", [(add, HOLDS), (read_and_write, VIOLATED)])
+def add_and_mark(me):
+    me.redis.set("recently-added", "yes", ex=1)
+    add(me)
+
+
+@pytest.mark.parametrize(
+    "work, verdict", [(add, HOLDS), (add_and_mark, HOLDS), (read_and_write, VIOLATED)]
+)
 def test_an_unchanged_session_passes_after_a_pause_unless_the_lease_matters(work, verdict):
     def worker(me):
         result = locked(me, work=work)
