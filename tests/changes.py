@@ -42,6 +42,7 @@ COVERED_BY: dict[str, set[str]] = {
     "locklab/command/": {"programs"},
     "locklab/compat/": {"releases"},
     "locklab/drawing/": {"engine", "widgets"},
+    "locklab/engine/": {"engine", "programs"},  # Many verdicts are tested only on programs.
     "locklab/programs/": {"programs"},
     "locklab/servers/": {"stores"},
     "locklab/skills/": {"guides"},

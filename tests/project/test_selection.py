@@ -40,7 +40,6 @@ def test_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(pat
 @pytest.mark.parametrize(
     ("path", "tests"),
     [
-        ("locklab/engine/explore.py", "tests/locklab/engine/"),
         ("locklab/locks/__init__.py", "tests/locklab/locks/"),
         ("locklab/command/result.py", "tests/locklab/programs/test_console.py"),
         ("locklab/programs/worker.py", "tests/locklab/programs/"),
@@ -51,6 +50,10 @@ def test_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(pat
 )
 def test_a_part_of_the_checker_selects_only_the_group_of_its_tests(path, tests):
     assert select([path]).groups == [group_of(tests), "project"]
+
+
+def test_the_engine_also_selects_the_tests_of_external_programs():
+    assert select(["locklab/engine/explore.py"]).groups == ["engine", "programs", "project"]
 
 
 def test_a_file_of_tests_selects_its_group_and_the_linters():

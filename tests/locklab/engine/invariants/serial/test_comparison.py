@@ -22,8 +22,6 @@ from locklab.engine.model.store import Key, in_database, without_database
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import mariadb, sqlite
 
-pytestmark = pytest.mark.slow(portable=True)
-
 
 def shop(lab):
     lab.redis.set("price", 10)
@@ -266,7 +264,6 @@ def test_violations(worker, options, message):
     assert message in run(worker, **options).counterexample.reason
 
 
-@pytest.mark.slow
 @pytest.mark.needs("mariadb")
 def test_tinyint_ids_and_counter_rows_are_renamed_on_mariadb():
     def setup(lab):

@@ -11,8 +11,6 @@ from locklab.engine.model.commands import FailedAfterResponse
 from locklab.engine.model.response import Response
 from locklab.stores import sqlite
 
-pytestmark = pytest.mark.slow(portable=True)
-
 HOLDS = "holds within bounds"
 CREATED, TAKEN = Response(201), Response(422, body="The name has already been taken.")
 

@@ -5,8 +5,6 @@ import pytest
 from locklab import explore, serializable_outcome
 from locklab.engine.model.response import Response
 
-pytestmark = pytest.mark.slow(portable=True)
-
 HOLDS = "holds within bounds"
 OK, TOO_MANY = Response(200), Response(429)
 

@@ -7,8 +7,6 @@ from locklab.engine.report import HOLDS
 from locklab.stores import sqlite
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
 
-pytestmark = pytest.mark.slow(portable=True)
-
 
 def shop(lab):
     lab.redis.mset({"total": 0, "fee": "low", "wish:A": "front", "wish:B": "back"})
@@ -68,6 +66,7 @@ def paid_after_the_refusal(me):
     return result
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     "worker, invariant, deed",
     [

@@ -13,8 +13,6 @@ from locklab.engine.report import HOLDS, VIOLATED
 from locklab.stores import sqlite
 from tests.locklab.engine.invariants.serial.test_leftovers import locked
 
-pytestmark = pytest.mark.slow(portable=True)
-
 
 def logins(lab):
     lab.redis.mset({"total": 0, "auction": "nobody", "auction:timer": "noon"})

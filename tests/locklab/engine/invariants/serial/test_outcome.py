@@ -12,8 +12,6 @@ from locklab.engine.model.schedule import LOST_REPLY
 from locklab.programs.markers import parse_events
 from locklab.stores import sqlite
 
-pytestmark = pytest.mark.slow(portable=True)
-
 HOLDS = "holds within bounds"
 
 

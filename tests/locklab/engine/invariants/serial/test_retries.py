@@ -7,8 +7,6 @@ from locklab.engine.model.response import Response
 from locklab.stores import sqlite
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
 
-pytestmark = pytest.mark.slow
-
 HOLDS = "holds within bounds"
 both_checks = pytest.mark.parametrize(
     "check",
@@ -105,6 +103,7 @@ MARKERS = PRIVATE | {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.sample(3)
 @both_checks
 @pytest.mark.parametrize("name", FILLS)
@@ -132,6 +131,7 @@ def test_a_status_that_follows_a_read_is_no_fill():
     assert checked(serializable_outcome.ignoring("order:*"), confirm, pauses=0).verdict == HOLDS
 
 
+@pytest.mark.slow
 def test_correct_lock_tells_a_fill_from_a_marker():
     assert checked(correct_lock, copy_balance).verdict == HOLDS
     assert checked(correct_lock, copy_balance, stops=True).counterexample
@@ -147,6 +147,7 @@ def test_a_cache_fill_passes_with_other_bounds(bounds):
     assert result.verdict == HOLDS, str(result)
 
 
+@pytest.mark.slow
 @pytest.mark.sample(4)
 @both_checks
 @pytest.mark.parametrize("name", MARKERS)

@@ -8,8 +8,6 @@ from locklab import explore, serializable_outcome
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import sqlite
 
-pytestmark = pytest.mark.slow(portable=True)
-
 
 def search(worker, setup=None, check=serializable_outcome, **bounds):
     return explore(worker, setup=setup, check=check, first=True, **bounds)
@@ -31,6 +29,7 @@ def count_message(is_atomic, settings):
     return send
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("settings", [0, 10], ids=["exact", "constant reads"])
 def test_two_requests_that_come_after_a_window_must_both_be_counted(settings):
     result = search(count_message(is_atomic=False, settings=settings), open_window)
