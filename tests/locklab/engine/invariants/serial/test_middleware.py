@@ -173,7 +173,9 @@ def test_a_later_save_may_only_restart_the_ttl_of_a_session(worker, verdict):
     assert check(worker).verdict == verdict
 
 
-@pytest.mark.parametrize("work", [add, lambda me: me.effect("charge")], ids=["data", "effect"])
+@pytest.mark.parametrize(
+    "work", [add, lambda me: me.event("effect", key="charge")], ids=["data", "effect"]
+)
 def test_a_session_does_not_excuse_that_all_workers_wait_in_vain(work):
     def worker(me):
         session = me.redis.get(f"session:{me.name}")
