@@ -10,6 +10,8 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
+from locklab.engine.invariants.data_access import writes_between
+from locklab.engine.invariants.name_guesses import is_session
 from locklab.engine.invariants.ownership import decode_value, values_in
 from locklab.engine.invariants.serial.net_changes import changed_locations, has_written
 from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, failure_in
@@ -65,6 +67,18 @@ class Operation:
     def is_rejected(self) -> bool:
         """Whether a unique index kept this write from changing anything."""
         return failure_in(self.exchange.reply or b"") == DUPLICATE_KEY
+
+    @property
+    def saves_session(self) -> bool:
+        """Whether this looks like a write of a browser's session."""
+        step = self.exchange.sent.transition
+        written = (each.record for each in writes_between(step.before, step.after))
+        names = self.target, f"{self.exchange.command.store}.{self.target}"
+        return self.is_write and any(
+            is_session(each)
+            for each in written
+            if (each.table.lower() or each.location[0]) in names
+        )
 
     @property
     def found_nothing(self) -> bool:

@@ -126,3 +126,34 @@ def test_a_row_lock_outside_a_transaction_is_named(before, is_outside):
     diagnosis = diagnose(explore(worker, setup=purse, check=serializable).counterexample.trace)
     assert diagnosis.anomaly == "lost update"
     assert ("ran outside a transaction" in diagnosis.explanation) is is_outside
+
+
+def saving_session(me, work=lambda: None):
+    session = me.redis.get("session:1") or ""
+    work()
+    me.redis.set("session:1", session + me.name, ex=60)
+    return Response(200)
+
+
+def test_a_repeated_effect_is_not_blamed_on_a_shared_session():
+    def worker(me):
+        def rent():
+            if not me.redis.get("rented"):
+                me.event("effect", key="rent")
+                me.redis.set("rented", 1)
+
+        return saving_session(me, rent)
+
+    found = diagnose(replay(worker, "A B A B A B A B", check=serializable_outcome))
+    assert found.explanation.startswith('B read "rented"')
+    assert found.divergence.step == 4
+
+
+def test_a_session_is_blamed_if_nothing_else_was_raced_for():
+    def worker(me):
+        if not me.redis.get("session:1"):
+            me.event("effect", key="rent")
+            me.redis.set("session:1", "rented", ex=60)
+
+    found = diagnose(replay(worker, "A B A B", check=serializable_outcome))
+    assert found.explanation.startswith('B read "session:1"')
