@@ -23,6 +23,7 @@ from locklab.command.report.races import (
     operations,
     unwrap_exists,
 )
+from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model import resp
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace, step_of
@@ -100,10 +101,14 @@ def at_isolation_level(trace: Trace, advice: Advice, read: Operation) -> Advice:
 
 def for_lost_update(trace: Trace, race: Race) -> Advice:
     """Choose how to change one row or key without overwriting another worker's change."""
-    if not race.write.exchange.command.statement:
-        # A script cannot redo what the program did to a serialized value, such as a session.
-        is_number = race.write.overwrites[""].lstrip("-").replace(".", "", 1).isdecimal()
-        return _within_redis(race) if is_number else Advice.CHECKLIST
+    in_redis = not race.write.exchange.command.statement
+    if in_redis and race.write.overwrites[""].lstrip("-").replace(".", "", 1).isdecimal():
+        return _within_redis(race)
+    # Without requests, a "session" is the application's own data, such as a game.
+    if race.write.saves_session and responses_in(trace.pending):
+        return Advice.SESSION_LOCK
+    if in_redis:  # A script cannot redo what the program did to a serialized value.
+        return Advice.CHECKLIST
     serial = _serial_writes(trace, race)
     if race.serial_run(trace) and len(serial) < len(_similar_writes(trace, race)):
         # A check of one entry would not protect the others in a list or a JSON document.

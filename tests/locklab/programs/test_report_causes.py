@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from locklab import correct_lock, explore, replay, serializable, serializable_outcome
+from locklab.command.report.advice import Advice
 from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.folding import essential_steps
 from locklab.command.report.races import operations
@@ -157,3 +158,14 @@ def test_a_session_is_blamed_if_nothing_else_was_raced_for():
 
     found = diagnose(replay(worker, "A B A B", check=serializable_outcome))
     assert found.explanation.startswith('B read "session:1"')
+
+
+@pytest.mark.parametrize("is_request", [True, False])
+def test_a_lost_session_gets_the_frameworks_lock(is_request):
+    def worker(me):
+        response = saving_session(me, lambda: me.redis.set("seen", me.redis.get("seen") or 1))
+        return response if is_request else None
+
+    found = diagnose(replay(worker, "A B A B A B A B", check=serializable_outcome))
+    assert found.anomaly == "lost update"
+    assert found.advice is (Advice.SESSION_LOCK if is_request else Advice.CHECKLIST)
