@@ -169,3 +169,20 @@ def test_a_lost_session_gets_the_frameworks_lock(is_request):
     found = diagnose(replay(worker, "A B A B A B A B", check=serializable_outcome))
     assert found.anomaly == "lost update"
     assert found.advice is (Advice.SESSION_LOCK if is_request else Advice.CHECKLIST)
+
+
+@pytest.mark.parametrize(
+    ("looks_first", "cleared", "anomaly"),
+    [(True, "page", "stale cache entry"), (False, "page", ""), (True, "other", "")],
+)
+def test_a_stale_entry_without_a_ttl_is_named(looks_first, cleared, anomaly):
+    def change(me):
+        me.redis.set("price", 20)
+        me.redis.delete(cleared)
+
+    def show(me):
+        if not me.redis.get("page" if looks_first else "paused"):
+            me.redis.set("page", f"Price: {me.redis.get('price')}")
+
+    trace = replay({"A": change, "B": show}, "B B A A B", check=lambda lab: "page is wrong")
+    assert diagnose(trace).anomaly == anomaly
