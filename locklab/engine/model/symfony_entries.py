@@ -25,11 +25,15 @@ _TAG_AWARE = re.compile(rb"\x9d(?!\0{8})(.{4})(\0.{3})_(.*)", re.DOTALL)
 
 
 class Entry(NamedTuple):
-    """`contents` has the serialized value and its tags."""
+    """`contents` has the serialized value and its tags.
+
+    `has_tag_versions` is true if `TagAwareAdapter` has stored the random version of each tag in it.
+    """
 
     contents: bytes
     expiry_s: int
     computation_ms: int
+    has_tag_versions: bool
 
     @property
     def readable(self) -> bytes:
@@ -64,9 +68,11 @@ def read_entry(entry: bytes) -> Entry | None:
         packed = int.from_bytes(times[4:], "big")
         # From the highest bit: whether tags follow, ten bits of mantissa, and five of exponent.
         computation_ms = ((packed & 0x7FE0) << 16 >> (packed & 0x1F)) - 1
+        has_tag_versions = bool(packed & 0x8000)
     elif match := _TAG_AWARE.fullmatch(entry):
         expiry_s = _TAG_AWARE_EPOCH_S + int.from_bytes(match[1], "little")
         computation_ms, contents = int.from_bytes(match[2], "big"), match[3]
+        has_tag_versions = False
     else:
         return None
-    return Entry(contents, expiry_s, computation_ms)
+    return Entry(contents, expiry_s, computation_ms, has_tag_versions)

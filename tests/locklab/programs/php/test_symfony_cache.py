@@ -96,6 +96,23 @@ def test_a_pause_may_change_only_the_times_in_an_entry(worker, is_broken):
     assert bool(trace.broken) == is_broken
 
 
+@pytest.mark.parametrize(
+    ("flags", "prices", "verdict"),
+    [(0xC0, (30, 30), "undecided"), (0xC0, (30, 31), "violated"), (0x40, (30, 30), "violated")],
+    ids=["other tag version", "other value too", "no tags"],
+)
+def test_an_entry_with_another_tag_version_is_only_a_doubt(flags, prices, verdict):
+    def worker(me):
+        if not me.redis.get("price"):
+            version = me.token()
+            is_first = me.redis.setnx("tag", version)
+            times = b"\x89#\x18\x07%c\x1d" % flags
+            contents = b"i:%d;%s" % (prices[not is_first], version.encode())
+            me.redis.set("price", b'O:1:"\xa9":2:{s:6:"%s";%s}' % (times, contents))
+
+    assert explore(worker, check=serializable, pauses=0).verdict == verdict
+
+
 @pytest.mark.repeat
 @pytest.mark.needs("current-php", "virtual-time")
 @pytest.mark.parametrize(
