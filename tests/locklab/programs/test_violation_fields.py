@@ -16,6 +16,10 @@ from locklab import (
 )
 from locklab.command.invariants import parse_invariant
 from locklab.command.report.diagnosis import diagnose
+from locklab.command.report.doubtful import _as_violation
+from locklab.engine.invariants.locks.findings import Finding
+from locklab.engine.invariants.locks.work import Activity, Work
+from locklab.engine.model.verdict import Reason
 from locklab.engine.model.violations import Violation
 from locklab.stores import sqlite
 
@@ -95,6 +99,13 @@ def test_a_long_key_keeps_its_diagnosis_and_has_one_name():
     name = "laravel-database-laravel-cache-5c785c..."
     assert diagnose(trace).anomaly == "lost update"
     assert trace.redacted().broken.startswith(f"{name} is 1")
+
+
+def test_a_doubt_about_work_knows_its_key():
+    work = Work.of(Activity.WRITE, "SETEX rates")._replace(key="rates")
+    doubt = Finding(Reason.UNGUARDED_WORK, "A", "lock", work=work).as_doubt()
+    violation = _as_violation(doubt)
+    assert violation.concerns_key("rates") and violation.concerns_key("lock")
 
 
 @pytest.mark.parametrize("clone", [copy.deepcopy, lambda each: pickle.loads(pickle.dumps(each))])
