@@ -146,6 +146,7 @@ def _prepare(options: Options) -> dict[str, Any]:
         ),
         "deadline": options.deadline,
         "start": initial.start,
+        "private_middleware": options.private_middleware,
     }
 
 
@@ -178,6 +179,7 @@ def _search_or_replay(options: Options) -> Result:
             )
         if overdue.is_set() and exploration.stop == Stop(StopReason.INTERRUPTED):
             exploration = replace(exploration, stop=Stop(StopReason.TIME_LIMIT, options.seconds))
+        program["private_middleware"] = exploration.middleware or False
         check_lock = partial(_check_lock, program, options, started_at)
         return render_exploration(exploration, program["worker"], check_lock=check_lock)
 

@@ -12,6 +12,7 @@ def add_released_abbreviations(parser: ArgumentParser) -> None:
     )
     parser.add_argument("--f", dest="faults", default=SUPPRESS, help=SUPPRESS)
     parser.add_argument("--ht", dest="html", type=Path, default=SUPPRESS, help=SUPPRESS)
+    parser.add_argument("--p", dest="pauses", type=int, default=SUPPRESS, help=SUPPRESS)
     parser.add_argument(
         "--red", dest="redis", choices=list(FLAG_VALUES), default=SUPPRESS, help=SUPPRESS
     )

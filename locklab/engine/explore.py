@@ -18,6 +18,7 @@ from locklab.engine.invariants.checks import Check
 from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitBug, LabkitError, NondeterminismError, NotModelled
+from locklab.engine.model.middleware import Separation
 from locklab.engine.model.option_names import option
 from locklab.engine.model.possible_slips import recording_truth_tests
 from locklab.engine.model.start_time import Start
@@ -62,6 +63,7 @@ def explore(
     symmetry: bool = False,
     reductions: policy.Mode = "auto",
     progress: Progress | None = None,
+    private_middleware: bool | Separation = False,
 ) -> Exploration:
     """Check the invariants in every schedule within the bounds.
 
@@ -108,6 +110,9 @@ def explore(
             external programs exact.
         progress: receives the periodic progress messages, instead of having them displayed. Each
             is a status line, preceded by a counterexample once one is known.
+        private_middleware: give each request its own session and its own count in Laravel's
+            `throttle`, unless serial runs show that they carry data between the requests. This
+            hides any race in that state. To save those runs, pass an earlier result's `middleware`.
 
     Raises:
         LabkitError: if an argument is invalid, a check raises, or a worker cannot be run.
@@ -120,7 +125,9 @@ def explore(
     _require_count("states_max", states_max)
     policy.validate(reductions)
     budget = fault_budget(faults)
-    program = Program(worker, workers, setup, check, lag, evict, deadline, start)
+    program = Program(
+        worker, workers, setup, check, lag, evict, deadline, start, private_middleware
+    )
     if not program.checks.all:
         raise LabkitError("explore needs a check: an invariant, or a function of the finished lab.")
     if seconds_max is not None and not isinstance(seconds_max, int | float):

@@ -256,6 +256,7 @@ def replay(
     deadline: int | Iterable[int] | None = None,
     start: Start | None = None,
     partial: bool = False,
+    private_middleware: bool = False,
 ) -> Trace:
     """Run exactly the steps of a schedule, and return the trace.
 
@@ -280,11 +281,14 @@ def replay(
         deadline: additional times that the clock can advance to, in ms from the start.
         start: the date and time at which the virtual clock starts; see `explore`.
         partial: accept a schedule that ends before all workers have finished.
+        private_middleware: leave out the steps of the session and the throttle; see `explore`.
 
     Raises:
         ScheduleError: if a step is not enabled, or the schedule ends too early.
     """
-    program = Program(worker, workers, setup, check, lag, evict, deadline, start)
+    program = Program(
+        worker, workers, setup, check, lag, evict, deadline, start, private_middleware
+    )
     steps = Schedule.parse(schedule)
     try:
         # Enable only the faults in the schedule, because simulating the others is expensive.

@@ -1,7 +1,7 @@
 """Capture the call stack behind each command of a trace, for PHP and Python programs.
 
-After the search, each worker runs again with its recorded replies and a hook from `stack_hooks`.
-The runs that decide the verdict are never instrumented. While a command awaits its reply, the hook
+Each worker runs again with its recorded replies and a hook from `stack_hooks`.
+The runs of the search itself are never instrumented. While a command awaits its reply, the hook
 is triggered with SIGURG, which applications rarely use and all other processes ignore.
 """
 
@@ -26,6 +26,7 @@ from locklab.engine.model.trace import Trace
 from locklab.engine.runtime import time_limit
 from locklab.programs.controller import Controller
 from locklab.programs.isolation.reaper import run_folder
+from locklab.programs.isolation.shared_files import STACK_LOG
 from locklab.programs.php.uncaught import WRAPPER
 from locklab.programs.recorded_path import RecordedPath, find_path
 from locklab.programs.reply_tree import Node, repeat_step
@@ -102,7 +103,7 @@ def _instrumented(
     """Start a run with the hooks. The block ends early if the run departs from the recording."""
     time_limit.check()
     with run_folder() as folder, starting_at(trace.start_time_s):
-        log = folder / "stacks.log"
+        log = folder / STACK_LOG
         log.touch()
         (folder / "locklab.ini").write_text(_PHP_INI, "utf-8")
         python_path = filter(None, [str(_HOOKS), worker.environment.get("PYTHONPATH")])

@@ -11,6 +11,8 @@ These guesses keep to the rule:
     outcome.response_content   violated -> undecided     is_cache
     expired_sessions           violated -> undecided     is_session
     middleware                 violated -> undecided     is_session, throttle_keys
+    shared_middleware          violated -> undecided     may_be_middleware
+    shared_middleware          only the advice           is_session, throttle_keys
     job_claims                 violated -> undecided     is_queue
     job_turns                  violated -> undecided     is_queue
     incidental                 holds -> undecided        is_cache, is_session
@@ -195,6 +197,13 @@ def is_session(record: Record) -> bool:
         return is_named and any(cell.column.lower() in _PAYLOAD_COLUMNS for cell in record.cells)
     has_payload = any(_LARAVEL_PAYLOAD in (cell.text or "") for cell in record.cells)
     return record.expires_at_ms is not None and (is_named or has_payload)
+
+
+def may_be_middleware(record: Record) -> bool:
+    """Whether a key expires, or a row is in a table that is named like sessions or a cache."""
+    if record.kind is Kind.ROW:
+        return not (_SESSIONS | _CACHES).isdisjoint(record.words)
+    return record.expires_at_ms is not None
 
 
 def throttle_keys(names: Iterable[str]) -> set[str]:

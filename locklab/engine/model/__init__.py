@@ -21,6 +21,8 @@ leftovers     what a refused worker has left behind, as the condition of a pass
 timestamps    lease deadlines that are stored as values instead of TTLs
 symfony_entries the times that Symfony Cache packs into an entry
 session_keys  the keys in which two stored sessions differ
+saved_session the flash messages and the data that a request has stored in its session
+middleware    the state of a framework's middleware, and which of it a search leaves out
 value_guesses the guesses that recognize a generated value by its shape
 shapes        masks that decide whether two commands are the same, apart from their values
 start_time    the choice of a start time that suits the initial data

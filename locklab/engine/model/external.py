@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from typing import Any, Protocol, TypeGuard
 
 from locklab.engine.model.adapter import adapted
 from locklab.engine.model.causes import Cause
 from locklab.engine.model.commands import Command
+from locklab.engine.model.middleware import Middleware, Recording
 from locklab.engine.model.rejections import Rejection
+from locklab.engine.model.trace import Trace
 from locklab.engine.model.verdict import Doubt
 
 
@@ -73,6 +75,18 @@ class ExternalProgram(Protocol):
     @abstractmethod
     def reseeded(self) -> Any:
         """Return a worker that draws other random values. It is valid while this one is entered."""
+
+    @abstractmethod
+    def middleware_steps(self, name: str, trace: Trace) -> dict[int, Middleware]:
+        """Return the steps that a framework's middleware sent, if call stacks can show that."""
+
+    @abstractmethod
+    def keep_private(self, recordings: Sequence[Recording]) -> None:
+        """Answer the middleware from these recordings. Call this before entering the program."""
+
+    @abstractmethod
+    def with_private(self, recordings: Sequence[Recording]) -> Any:
+        """Return a worker that does so. It is valid while this one is entered."""
 
     @abstractmethod
     def find_clock_call(self) -> str | None:

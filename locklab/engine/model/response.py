@@ -13,14 +13,16 @@ import json
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from html.parser import HTMLParser
 from typing import Any
 from urllib.parse import unquote
 
 from locklab.engine.model.commands import Ended
-from locklab.engine.model.formatting import apply_display_names, strip_terminal_codes
+from locklab.engine.model.formatting import apply_display_names, shortened, strip_terminal_codes
 from locklab.engine.model.option_names import option
+from locklab.engine.model.saved_session import SavedSession
+from locklab.engine.model.session_keys import read_django_messages
 from locklab.engine.model.value_guesses import IN_MESSAGE
 
 _ORIGIN = re.compile(r"https?://(?:127\.0\.0\.1|localhost)(?::\d+)?")
@@ -51,6 +53,7 @@ class Response:
         extract: the part of the body that messages quote.
         log: after a failure, the last lines that the server printed.
         parts: the name and text of each part. By default, they are `location` and `body`.
+        saved_session: what the request has stored in its session, if that is private.
     """
 
     status: int
@@ -60,6 +63,7 @@ class Response:
     extract: str = field(default="", compare=False)
     log: str = field(default="", compare=False)
     parts: tuple[tuple[str, str], ...] = ()
+    saved_session: SavedSession | None = None
 
     @classmethod
     def of(
@@ -90,6 +94,14 @@ class Response:
             parts=tuple((_tidy(name), _tidy(part)) for name, part in parts.items() if part),
         )
 
+    def with_session(self, saved: SavedSession) -> Response:
+        """Add a private session. It is compared like a session file, and its flash is quoted."""
+        cookie = dict(self.parts).get(f"{COOKIE}.messages", "")
+        saved = saved._replace(flash=saved.flash or " ".join(read_django_messages(cookie)))
+        parts = (*self.parts, (SESSION, _tidy(str(saved)))) if str(saved) else self.parts
+        extract = self.extract or shortened(_tidy(saved.flash), _MAX_EXTRACT)
+        return replace(self, extract=extract, parts=parts, saved_session=saved)
+
     def __repr__(self) -> str:
         return f"HTTP {self.quoted()}"
 
@@ -101,7 +113,17 @@ class Response:
     @property
     def content(self) -> str:
         """What a user sees besides the status."""
-        return "" if self.output == "ignore" else f"{self.location} {self.body}".strip()
+        seen = f"{self.location} {self.body} {self._flash}"
+        return "" if self.output == "ignore" else seen.strip()
+
+    @property
+    def _flash(self) -> str:
+        return self.saved_session.flash if self.saved_session else ""
+
+    def has_other_flash(self, usual: Response) -> bool:
+        """Whether the next page shows a message, and another one than after this response."""
+        ours, theirs = (IN_MESSAGE.sub("#", each._flash) for each in (self, usual))
+        return self.is_redirect and ours not in ("", theirs)
 
     def compared_parts(self) -> dict[str, str]:
         """Return what is compared besides the status, with tokens under their labels."""

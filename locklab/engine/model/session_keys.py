@@ -53,6 +53,29 @@ def differing_keys(actual: bytes | str, expected: bytes | str) -> dict[str, KeyC
         return None
 
 
+def read_session(payload: bytes) -> _Session | None:
+    """Return the keys and values of a session, or None if the payload cannot be read."""
+    try:
+        return _read(payload)
+    except (ValueError, RecursionError, zlib.error):
+        return None
+
+
+def read_django_messages(cookie: str) -> list[str]:
+    """Return the texts in the cookie in which Django keeps flash messages, if it can be read."""
+    signed = _SIGNED.fullmatch(cookie.encode())
+    try:
+        messages = json.loads(_unsigned(signed)) if signed else []
+        return [str(text) for _marker, _is_safe, _level, text, *_ in messages]
+    except (ValueError, TypeError, RecursionError, zlib.error):
+        return []
+
+
+def _unsigned(signed: re.Match[bytes]) -> bytes:
+    inner = base64.urlsafe_b64decode(signed[2] + b"==")
+    return zlib.decompress(inner) if signed[1] else inner
+
+
 def _compare(ours: _Session, theirs: _Session, prefix: str) -> Iterator[tuple[str, KeyChange]]:
     yield from ((prefix + key, KeyChange.MISSING) for key in theirs.keys() - ours)
     yield from ((prefix + key, KeyChange.EXTRA) for key in ours.keys() - theirs)
@@ -68,8 +91,7 @@ def _read(payload: bytes | str) -> _Session:
     data = payload.encode(errors="surrogateescape") if isinstance(payload, str) else payload
     value: Any
     if signed := _SIGNED.fullmatch(data):
-        inner = base64.urlsafe_b64decode(signed[2] + b"==")
-        value = zlib.decompress(inner) if signed[1] else inner
+        value = _unsigned(signed)
     elif _BASE64.fullmatch(data):
         value = base64.b64decode(data)
     elif data.startswith((b"{", b"[")):

@@ -34,6 +34,7 @@ from locklab.programs.determinism.clock import Wait
 from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.proxies.sql_proxy import SqlProxy
 from locklab.programs.web.exchange import Exchange, InvalidResponse, RawResponse
+from locklab.programs.web.private_state import PrivateState
 from locklab.programs.web.results import result_of
 from locklab.programs.web.server_process import ServerProcess
 from locklab.programs.web.syntax import Request
@@ -64,6 +65,11 @@ _TIMEOUT_MESSAGE = (
     "checked. Remove the timeout for this check or, if the code has no lease, turn pauses off: "
     "--pauses 0, or pauses=0 in Python."
 )
+_INTRUDER_MESSAGE = (
+    'In some schedules, a request sends "{}", which uses the state of the middleware in a way '
+    "that no serial run does. That state cannot be left out, so remove --private-middleware, or "
+    "private_middleware=True in Python."
+)
 _UNRELEASED_MESSAGE = (
     "A request has finished, but its database connection is still open and has {}. Lock Lab ends "
     "that connection, whereas a real server keeps it for later requests. Release the lock or end "
@@ -86,6 +92,7 @@ class RequestController(Controller):
         self, converse: Callable[[ServerProcess], Conversation], *arguments: Any, **options: Any
     ) -> None:
         super().__init__(*arguments, **options)
+        self.private = PrivateState(self.name, ())
         self._is_control = False
         self._early: list[tuple[Command, bytes]] = []  # before any time has passed in a request
         self._late: dict[str, Command] = {}  # after a skip, by shape
@@ -121,7 +128,11 @@ class RequestController(Controller):
             action = self._without_periodic_job(action)
         if unreleased := next(filter(None, self._unreleased.values()), None):
             action = _with_doubt(action, _UNRELEASED_MESSAGE.format(unreleased))
-        return replace(action, result=result_of(self._response, self.run, self.value_map))
+        if intruder := self.private.intruder:
+            action = _with_doubt(action, _INTRUDER_MESSAGE.format(intruder))
+        result = result_of(self._response, self.run, self.value_map)
+        saved = self.private.session
+        return replace(action, result=result if saved is None else result.with_session(saved))
 
     def _loop_in_pause(self, now_ms: int) -> Wait | None:
         """Return the event loop if it awaits a late reply, and shows no timer but the idle one."""
@@ -394,6 +405,10 @@ class RequestController(Controller):
         super()._take_step()
 
     def _suspend(self, pending: Pending) -> Reply:
+        if isinstance(pending, Command) and self.private.is_in_use:
+            recorded = self.private.answer(self.value_map.canonical_command(pending))
+            if recorded is not None:
+                return recorded
         is_early = self.timers.now_ms <= self._sent_at_ms and not self._is_control
         reply = super()._suspend(pending)
         if is_early and isinstance(pending, Command) and isinstance(reply, bytes):

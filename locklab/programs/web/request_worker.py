@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import os
 import re
 import sys
@@ -13,14 +14,18 @@ from typing import Any
 from locklab.engine.model.commands import RAISED, Ended, FailedAfterResponse
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import ELLIPSIS
+from locklab.engine.model.middleware import Middleware, Recording
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import Response
+from locklab.engine.model.trace import Trace
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.runtime.handles import Me
+from locklab.programs.call_stacks import capture
 from locklab.programs.child_process import ChildProcess
 from locklab.programs.closing_output import ClosingOutput
 from locklab.programs.controller import Controller
 from locklab.programs.web.application import Application, parse_application
+from locklab.programs.web.private_state import PrivateState, sender_of
 from locklab.programs.web.request_controller import Conversation, RequestController
 from locklab.programs.web.server_process import ServerProcess
 from locklab.programs.web.session import Session
@@ -51,6 +56,7 @@ class RequestWorker(ExternalWorker):
         self.__name__ = f"request({app.text!r}, {request.text!r})"
         self.app, self.request, self.before = app, request, tuple(before)
         self.sessions: dict[str, Session] = {}
+        self._private: Sequence[Recording] = ()
         self.shares_memory = not app.is_php
         self._watches_exceptions = False  # `ServerProcess` adds the wrapper
 
@@ -67,6 +73,20 @@ class RequestWorker(ExternalWorker):
             f"checked. That needs virtual time ({self.real_clock_reason})."
         )
         return super().unchecked or Doubt(Reason.SIMULATION_ERROR, {"message": message})
+
+    def middleware_steps(self, name: str, trace: Trace) -> dict[int, Middleware]:
+        stacks = capture(self, name, trace, important=())
+        senders = ((number, sender_of(frame.file for frame in stack)) for number, stack in stacks)
+        return {number: sender for number, sender in senders if sender}
+
+    def keep_private(self, recordings: Sequence[Recording]) -> None:
+        if recordings != self._private:  # The recorded runs have other steps.
+            self._private, self._trees = recordings, {}
+
+    def with_private(self, recordings: Sequence[Recording]) -> RequestWorker:
+        other = copy.copy(self)
+        other._trees, other._start_run = {}, partial(self._start, private=recordings)
+        return other
 
     def __call__(self, me: Me) -> Response:
         """Perform the server's actions, and return its response."""
@@ -95,7 +115,12 @@ class RequestWorker(ExternalWorker):
         return ServerProcess(self.app, *arguments, **options)
 
     def _new_controller(
-        self, name: str, run: ChildProcess, *arguments: Any, **options: Any
+        self,
+        name: str,
+        run: ChildProcess,
+        *arguments: Any,
+        private: Sequence[Recording] = (),
+        **options: Any,
     ) -> Controller:
         if self.before and name not in self.sessions:
             raise LabkitError(
@@ -105,6 +130,7 @@ class RequestWorker(ExternalWorker):
         converse = partial(self._converse, self.sessions.get(name) or Session())
         controller = RequestController(converse, name, run, *arguments, **options)
         controller.start_control = partial(self._start, name, 0, 0)
+        controller.private = PrivateState(name, private or self._private)
         return controller
 
     def _converse(self, session: Session, run: ServerProcess) -> Conversation:

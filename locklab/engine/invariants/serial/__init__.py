@@ -13,6 +13,8 @@ time_order       finds stored times that have swapped places, so that a later ru
 timeouts         recognizes a worker that has been timed out, which may be intended
 expired_sessions recognizes a request that has replaced its expired session
 middleware       recognizes the session and the throttle of a request that was refused
+private_middleware  finds the session and the throttle by call stack, and tests what they carry
+shared_middleware   leaves their state out of one comparison
 leftovers        finds what a refused worker leaves behind, on which a pass then depends
 uncompared       lists the stored data that a pass could not see
 agreement        records which tables and keys agree with a serial execution, for the report

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.private_middleware import separate
 from locklab.engine.invariants.serial.serializability import SerialExecutions, closest_differences
+from locklab.engine.invariants.serial.shared_middleware import Scope
 from locklab.engine.model.verdict import Doubt, Reason
 
 #: These doubts arise only once the data has matched a serial execution.
@@ -33,6 +35,10 @@ def record_agreement(
         patterns = finding.retry_with["ignore"]  # without these, the check passed
         assert isinstance(patterns, tuple)
         final.differing.update(patterns)
+    elif isinstance(finding, Doubt) and finding.reason is Reason.SHARED_MIDDLEWARE:
+        state = Ignored(Scope.of(separate(serial).private).patterns, set())
+        written = serial.comparison.delta(store_state).added
+        final.differing.update(map(pattern_for, filter(state.covers, written)))
     elif isinstance(finding, str) or (finding and finding.reason not in _DATA_MATCHED):
         differences = closest_differences(serial, store_state)
         if differences is None:

@@ -71,7 +71,9 @@ class Evidence:
         """Whether only the user can tell if the rest of the response says "busy"."""
         alone = self._baseline.alone(self.worker)
         ours, usual = self.response, alone and response_in(alone.ended)
-        return bool(ours and usual and ours.status == usual.status and ours.output != "compare")
+        if not (ours and usual) or ours.has_other_flash(usual):  # That tells the user so.
+            return False
+        return ours.status == usual.status and ours.output != "compare"
 
     def only_reads(self) -> bool:
         """Whether it has no work to do, or only fills a cache and has a result that is compared.

@@ -1,0 +1,98 @@
+"""Answer the commands of a request's middleware from recordings, so the search never sees them.
+
+Each run then has its own session and its own count in the throttle, as it already has its own copy
+of a session file. The engine's `private_middleware` decides when that is allowed.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
+
+from locklab.engine.invariants.serial.private_middleware import signature_of, uses_state
+from locklab.engine.model import resp
+from locklab.engine.model.commands import Command
+from locklab.engine.model.middleware import Middleware, Recording, Signature
+from locklab.engine.model.saved_session import SavedSession
+from locklab.stores.sql_commands import extract_values
+
+#: These match the files of a call stack, one on each line, innermost first.
+_SENDERS = {
+    Middleware.SESSION: re.compile(
+        r"/Illuminate/Session/\w+Handler\.php|/Session/Storage/Handler/|/contrib/sessions/backends/"
+    ),
+    # The user's own limiter has this middleware further up its stack, but not as its caller.
+    Middleware.THROTTLE: re.compile(r"Limiter\.php\n.*/Routing/Middleware/ThrottleRequests"),
+}
+_READS = {"GET", "SELECT"}
+_WRITES = {"SET", "SETEX", "PSETEX", "UPDATE", "INSERT"}
+
+
+def sender_of(files: Iterable[str]) -> Middleware | None:
+    """Return the middleware that has sent a command, given the files of its call stack."""
+    stack = "\n".join(files)
+    return next((kind for kind, pattern in _SENDERS.items() if pattern.search(stack)), None)
+
+
+class PrivateState:
+    """One run's position in the recordings of its worker.
+
+    Attributes:
+        intruder: a command that is in no recording, but has used the state of some request.
+    """
+
+    def __init__(self, worker: str, recordings: Sequence[Recording]) -> None:
+        self._recordings, self.is_in_use = recordings, bool(recordings)
+        self._own = [each for each in recordings if each.worker == worker]
+        self._sent = Counter[Signature]()
+        self._loaded: list[bytes] = []
+        self._saved: list[bytes] = []
+        self.intruder: Command | None = None
+
+    @property
+    def session(self) -> SavedSession | None:
+        """What the run has changed in its session, if that is private."""
+        if not any(each.kind is Middleware.SESSION for each in self._own):
+            return None
+        return SavedSession.of(self._loaded, self._saved) if self._saved else SavedSession()
+
+    def answer(self, command: Command) -> bytes | None:
+        """Return the recorded reply, or None if the command is for the real store."""
+        for recording in self._own:
+            signature = signature_of(command, recording.names)
+            if signature not in recording.replies and _renews_count(command, recording):
+                signature = next(e for e in recording.replies if e.verb == "UPDATE")  # one row
+            if replies := recording.replies.get(signature):
+                reply = replies[min(self._sent[signature], len(replies) - 1)]
+                self._sent[signature] += 1
+                if recording.kind is Middleware.SESSION:
+                    self._note_session(command, reply)
+                return reply
+        if any(uses_state(command, each) for each in self._recordings):
+            self.intruder = command
+        return None
+
+    def _note_session(self, command: Command, reply: bytes) -> None:
+        if command.name in _READS:
+            self._loaded += _values_in(resp.decode(reply))
+        elif command.name in _WRITES and command.statement:
+            self._saved = [value.strip(b"'") for value in extract_values(command.argvs[0])]
+        elif command.name in _WRITES:
+            self._saved = list(command.argvs[0][2:])
+
+
+def _renews_count(command: Command, recording: Recording) -> bool:
+    """After a pause, Laravel's database cache finds the recorded rows expired, and replaces them."""
+    is_in_database = any(each.verb == "UPDATE" for each in recording.replies)
+    is_count = recording.kind is Middleware.THROTTLE and uses_state(command, recording)
+    return is_in_database and is_count and command.name in ("DELETE", "INSERT")
+
+
+def _values_in(reply: Any) -> Iterator[bytes]:
+    if isinstance(reply, list):
+        for item in reply:
+            yield from _values_in(item)
+    elif isinstance(reply, bytes):
+        yield reply
