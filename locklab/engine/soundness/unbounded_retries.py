@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable
 from itertools import islice
 
-from locklab.engine.model.commands import Command
+from locklab.engine.model.commands import Command, Waiting
 from locklab.engine.model.value_guesses import IN_RETRY
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.reply_tree import Node
@@ -31,6 +31,8 @@ def find_retry_loop(space: StateSpace, states: Iterable[State]) -> Doubt | None:
         for node_id in state[WORKERS:]:
             node = space.reply_tree.nodes[node_id]
             commands = _last_commands(node)
+            if commands and _only_sleeps(node):
+                return Doubt(Reason.ENDLESS_SLEEP, {"worker": node.worker, "command": commands[0]})
             without_tokens = {IN_RETRY.sub("0", command) for command in commands}
             distinct = {_NUMBER.sub("0", command) for command in without_tokens}
             repeats = len(without_tokens) < _WINDOW
@@ -39,6 +41,14 @@ def find_retry_loop(space: StateSpace, states: Iterable[State]) -> Doubt | None:
                 hint = _QUEUE_HINT if space.reply_tree.is_external(node.worker) else None
                 return Doubt(Reason.UNBOUNDED_RETRY, details, hint=hint)
     return None
+
+
+def _only_sleeps(node: Node | None) -> bool:
+    for _ in range(_WINDOW):
+        if node is None or not isinstance(node.pending, Waiting) or node.pending.command:
+            return False
+        node = node.loop_end or node.parent
+    return True
 
 
 def _last_commands(node: Node | None) -> list[str]:
