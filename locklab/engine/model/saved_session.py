@@ -6,6 +6,7 @@ changes is the application's data. A session that `session_keys` cannot read cou
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
@@ -13,9 +14,10 @@ from locklab.engine.model.session_keys import read_session
 
 #: Laravel and Symfony maintain these keys in every request.
 _HOUSEKEEPING = "_flash", "_previous", "_sf2_meta"
-_SYMFONY_FLASHES = "_symfony_flashes"
+_SYMFONY_FLASHES, _SYMFONY_DATA = "_symfony_flashes", "_sf2_attributes."
 #: With an error, Laravel also flashes the form's fields and the template for its messages.
 _OLD_INPUT, _TEMPLATE = "_old_input", ":message"
+_PHP_NUMBER = re.compile(r"^[bid]:([^;]*);$")
 
 
 class SavedSession(NamedTuple):
@@ -70,7 +72,7 @@ def _session_among(values: Iterable[bytes]) -> dict[str, Any] | None:
 
 def _divided(session: dict[str, Any]) -> tuple[dict[str, str], dict[str, str]]:
     """Return the flashed values and the lasting ones, by dotted key."""
-    values = dict(_leaves(session, ""))
+    values = {key.removeprefix(_SYMFONY_DATA): text for key, text in _leaves(session, "")}
     # Before Laravel saves a session, it moves the names of the flashed keys to `_flash.old`.
     flashed = [_SYMFONY_FLASHES, *(values[key] for key in values if key.startswith("_flash.old."))]
     return (
@@ -89,5 +91,7 @@ def _leaves(value: Any, key: str) -> Iterator[tuple[str, str]]:
     if isinstance(value, dict | list):
         for name, item in value.items() if isinstance(value, dict) else enumerate(value):
             yield from _leaves(item, f"{key}.{name}" if key else str(name))
+    elif isinstance(value, bytes):
+        yield key, value.decode(errors="backslashreplace")
     else:
-        yield key, value.decode(errors="backslashreplace") if type(value) is bytes else str(value)
+        yield key, _PHP_NUMBER.sub(r"\1", str(value))

@@ -84,7 +84,7 @@ class PrivateState:
 
 
 def _renews_count(command: Command, recording: Recording) -> bool:
-    """After a pause, Laravel's database cache finds the recorded rows expired, and replaces them."""
+    """After a pause, the database cache finds the recorded rows expired, and replaces them."""
     is_in_database = any(each.verb == "UPDATE" for each in recording.replies)
     is_count = recording.kind is Middleware.THROTTLE and uses_state(command, recording)
     return is_in_database and is_count and command.name in ("DELETE", "INSERT")

@@ -19,7 +19,10 @@ BLOCKS = re.findall(r"(?ms)^```(\w+)\n(.*?)^```", (ROOT / "docs/laravel.md").rea
 EXIT_CODES = {"PASSED": 0, "FAILED": 1, "UNDECIDED": 2}
 LOCKLAB = shlex.join([sys.executable, "-m", "locklab"])
 #: The guide's searches, in order.
-SEARCHES = ["race", "lock", "fix", "job", "job-order", "job-fix", "scheduler"]
+SEARCHES = [
+    *("race", "lock", "fix", "throttle", "throttle-lock", "throttle-fix"),
+    *("job", "job-order", "job-fix", "scheduler"),
+]
 #: The settings of a new Laravel project.
 PHPUNIT_XML = """<phpunit><php>
     <env name="APP_ENV" value="testing"/>
@@ -57,7 +60,8 @@ def arguments_of_the_fix(folder):
 def assert_prints_its_report(name, folder):
     expected = dict(zip(SEARCHES, blocks("text"), strict=True))[name]
     result = run_search(name, LOCKLAB, folder)
-    assert result.returncode == EXIT_CODES[expected.split(":")[0]], result.stdout + result.stderr
+    status = re.match(r"\w+", expected)[0]
+    assert result.returncode == EXIT_CODES[status], result.stdout + result.stderr
     pattern = ".*".join(re.escape(words(part)) for part in expected.split("...") if part.strip())
     assert re.match(pattern, words(result.stdout)), result.stdout
     if name in ("race", "lock", "job"):  # The searches "fix" and "job-fix" pass with this fix.
@@ -212,7 +216,13 @@ def test_the_listings_are_from_the_application():
 @pytest.mark.repeat
 @pytest.mark.mariadb_only
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.parametrize(("name", "command"), [("fix", "voucher-cond"), ("job-fix", "--ignore")])
+@pytest.mark.parametrize(
+    ("name", "command"),
+    [
+        ("fix", "update.php app/Http/Controllers/VoucherController.php\nredeem"),
+        ("job-fix", "--ignore"),
+    ],
+)
 def test_a_fix_passes_with_mariadbs_snapshot_isolation(
     name: str, command: str, tmp_path: Path, current_php_on_path: None
 ) -> None:

@@ -150,10 +150,11 @@ def _obstacle(
     serial: SerialExecutions, own: Recording, found: Sequence[Recording], orders: list[_Order]
 ) -> str | None:
     """Say why the state must stay shared, as far as the runs with shared state show that."""
-    if own.table and not all(signature.names for signature in own.replies):
-        return f"{own.worker} changes rows of {own.table} that it has not loaded"
-    if own.kind is Middleware.SESSION and (obstacle := _session_obstacle(serial, own)):
-        return obstacle
+    if own.kind is Middleware.SESSION:
+        if obstacle := _session_obstacle(serial, own):
+            return obstacle
+    elif own.table and not all(signature.names for signature in own.replies):
+        return f"its keys are too short to tell them from the other rows of {own.table}"
     for run in filter(None, chain(*orders)):
         recordings = [each for each in found if (each.worker, each.kind) == (run.worker, own.kind)]
         for command in _commands(run, without=recordings):

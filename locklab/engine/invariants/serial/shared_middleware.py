@@ -85,21 +85,19 @@ class Scope(NamedTuple):
 
 
 def worth_leaving_out(space: StateSpace) -> tuple[Middleware, ...]:
-    """Name the middleware for the advice after a search. If time ran out, the names must do."""
-    survey = space.store_states.middleware
-    if survey.is_applied or not any(
-        n.ended and response_in(n.ended) for n in space.reply_tree.nodes
-    ):
+    """Name the middleware for the advice after a search. If time ran out, names have to do."""
+    survey, nodes = space.store_states.middleware, space.reply_tree.nodes
+    if survey.is_applied or not any(each.ended and response_in(each.ended) for each in nodes):
         return ()
-    return survey.separation.kinds if survey.separation else tuple(sorted({*_guess(space)}))
+    return survey.separation.kinds if survey.separation else tuple(_guess(space))
 
 
 def _guess(space: StateSpace) -> Iterator[Middleware]:
     stores = space.store_states
     start = stores.contents(space.start[STORE_STATE])
-    for state in islice(stores.state_ids, _EARLY_STATES):
-        changed = differences(start, stores.contents(state))[1]
-        if any(is_session(each) for name in changed for each in records_of(name, changed[name])):
-            yield Middleware.SESSION
-        if throttle_keys(changed):
-            yield Middleware.THROTTLE
+    names = (name for name, key in start.items() if not key.row or "sess" in name.lower())
+    if any(is_session(record) for name in names for record in records_of(name, start[name])):
+        yield Middleware.SESSION
+    states = islice(stores.state_ids, _EARLY_STATES)
+    if any(throttle_keys(differences(start, stores.contents(each))[1]) for each in states):
+        yield Middleware.THROTTLE

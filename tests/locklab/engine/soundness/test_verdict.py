@@ -370,6 +370,18 @@ def test_an_unbounded_retry_is_reported_when_the_search_gives_up():
     assert 'may repeat "SET lock ' in found.endless and found.retry_loop.problem in str(found)
 
 
+def test_a_waiter_that_never_reads_again_is_named():
+    def worker(me):
+        is_busy = not me.redis.set("lock", me.name, nx=True)
+        while is_busy:
+            me.sleep(0.1)
+        me.redis.delete("lock")
+
+    found = explore(worker, check=only_the_owner_releases, moves_max=40, reductions="off")
+    assert found.verdict == "gave up" and found.retry_loop.reason == "endless_sleep"
+    assert 'After "SET lock ' in found.endless
+
+
 @pytest.mark.slow(portable=True)
 def test_a_loop_that_was_seen_to_end_is_not_a_retry_loop(monkeypatch):
     monkeypatch.setattr("locklab.engine.soundness.unbounded_retries._WINDOW", 4)

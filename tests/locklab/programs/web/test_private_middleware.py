@@ -1,0 +1,227 @@
+"""A route behind Laravel's own defaults: its key prefix, its sessions and a `throttle`."""
+
+import json
+import subprocess
+import sys
+
+import pytest
+
+from locklab import explore, replay, request, serializable_outcome
+from locklab.engine.report import VIOLATED
+
+pytestmark = [
+    pytest.mark.needs("current-php", "virtual-time"),
+    pytest.mark.usefixtures("current_php_on_path"),
+]
+
+APPLICATION = """<?php
+use Illuminate\\Foundation\\Application;
+use Illuminate\\Support\\Facades\\{Cache, RateLimiter, Redis, Route};
+
+require 'Illuminate/autoload.php';
+
+function locked(callable $work)
+{
+    return Cache::lock('total-lock', 60)->get($work);
+}
+
+function add()
+{
+    Redis::set('total', Redis::get('total') + 10);
+    return back()->with('status', 'Added.');
+}
+
+function sessionKey()
+{
+    return config('cache.prefix') . session()->getId();
+}
+
+$middleware = ['web', 'throttle:LIMIT,1'];
+$app = Application::configure(basePath: __DIR__)
+    ->withRouting(using: fn () => Route::middleware($middleware)->group(function () {
+        Route::get('/form', function () {
+            session(['coupon' => 'XMAS']);
+            return 'form';
+        })->withoutMiddleware('UNCOUNTED');
+        Route::any('/add', function () { ROUTE });
+    }))
+    ->withMiddleware()->withExceptions()->create();
+$app->booting(fn () => config([
+    'app.key' => 'this-example-key-is-not-a-secret',
+    'logging.default' => 'stderr',
+    'view.compiled' => __DIR__,
+    'cache.default' => 'STORE',
+    'session.driver' => 'STORE',
+    SETTINGS
+]));
+$app->handleRequest(Illuminate\\Http\\Request::capture());
+"""
+SCHEMA = """
+CREATE TABLE sessions (id VARCHAR(255) PRIMARY KEY, user_id BIGINT, ip_address VARCHAR(45),
+    user_agent TEXT, payload TEXT NOT NULL, last_activity INT NOT NULL);
+CREATE TABLE cache (`key` VARCHAR(255) PRIMARY KEY, value TEXT NOT NULL, expiration INT NOT NULL);
+CREATE TABLE cache_locks (`key` VARCHAR(255) PRIMARY KEY, owner VARCHAR(255), expiration INT);
+"""
+OPTION = "--private-middleware"
+BOTH = "PASSED within bounds. Not checked: the session, and whether `throttle` enforces its limit."
+LOCKED = "return locked(add(...)) ?: back()->with('error', 'Please wait.');"
+ATOMIC = "Redis::incrby('total', 10); return 'Added';"
+
+
+@pytest.fixture
+def laravel(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "bootstrap/cache").mkdir(parents=True)
+
+    def write(route, limit=60, store="redis", settings="", counts_the_form=False):
+        values = {
+            "ROUTE": route,
+            "UNCOUNTED": "none" if counts_the_form else "throttle:LIMIT,1",
+            "LIMIT": str(limit),
+            "STORE": store,
+            "SETTINGS": settings,
+        }
+        source = APPLICATION
+        for name, value in values.items():
+            source = source.replace(name, value)
+        (tmp_path / "app.php").write_text(source, "utf-8")
+        (tmp_path / "schema.sql").write_text(SCHEMA, "utf-8")
+
+    return write
+
+
+def check(*options, before="GET /form", pauses=0):
+    words = ["POST /add --form x=1", "--app=app.php", "--first", f"--pauses={pauses}", *options]
+    words += [f"--before={before}"] if before else []
+    command = [sys.executable, "-m", "locklab", "explore", *words]
+    result = subprocess.run(command, capture_output=True, text=True)
+    assert result.stdout, result.stderr
+    return " ".join(result.stdout.split())
+
+
+def test_a_correct_route_is_undecided_and_passes_with_the_printed_option(laravel):
+    laravel(LOCKED)
+    doubt = check(before="AB=GET /form")
+    assert doubt.startswith("UNDECIDED: A schedule does not match"), doubt
+    assert f"Next: To check the rest, add {OPTION}." in doubt and "--ignore" not in doubt
+    assert "total" not in doubt.partition("Data that differs:")[2].partition("Data that agrees")[0]
+    report = check(OPTION, before="AB=GET /form")
+    assert report.startswith(BOTH) and "Please wait." in report, report
+
+
+@pytest.mark.parametrize("options", [(), (OPTION,)])
+def test_a_lost_update_is_blamed_on_the_applications_data(laravel, options):
+    laravel("return add();")
+    assert check(*options).startswith("FAILED: laravel-database-total is 10")
+
+
+def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
+    laravel(LOCKED)
+    report = check(OPTION, pauses=1)
+    assert report.startswith("FAILED") and "Expired lease" in report, report
+    assert "Left out: the session and the count of `throttle`." in report
+
+
+@pytest.mark.parametrize(
+    "loser",
+    ["back()", "redirect('/elsewhere')", "redirect('/elsewhere')->with('status', 'Added.')"],
+)
+def test_a_loser_that_does_not_say_so_is_not_excused(laravel, loser):
+    laravel(f"return locked(add(...)) ?: {loser};")
+    assert "Reason: work_missing" in check(OPTION)
+
+
+def test_a_loser_may_not_spend_what_is_in_its_session(laravel):
+    laravel(f"session()->pull('coupon'); {LOCKED}")
+    assert "still wrote to coupon in its session" in check(OPTION)
+    assert check(OPTION, "--ignore=sessions").startswith(BOTH)
+
+
+def test_a_wrong_value_in_a_private_session_is_shown(laravel):
+    laravel("Redis::incr('orders'); session(['order' => Redis::get('orders')]); return 'Done';")
+    assert "with 'order=2' in its session, but would have got 'order=1'" in check(OPTION)
+
+
+@pytest.mark.parametrize("settings", ["", "'session.encrypt' => true,"])
+def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, settings):
+    laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}", settings=settings)
+    report = check(OPTION, before="AB=GET /form")
+    assert not report.startswith("PASSED within bounds. Not checked: the session"), report
+    assert "Still shared: the session, because A stores" in report
+    assert settings or report.startswith("FAILED")
+
+
+def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
+    laravel("session('paid') || Redis::incr('total'); return back()->with('paid', true);")
+    report = check(OPTION, before="AB=GET /form")
+    assert report.startswith("FAILED") and "because what B does depends on" in report, report
+    assert "Left out: the count of `throttle`." in report
+
+
+def test_a_limit_that_is_reached_stays_in_the_search(laravel):
+    laravel(ATOMIC, limit=1)
+    assert check().startswith("FAILED")
+    report = check(OPTION)
+    assert report.startswith("FAILED") and "because B reaches its limit" in report, report
+
+
+@pytest.mark.parametrize(
+    "store", ["redis", pytest.param("database", marks=pytest.mark.needs("mariadb"))]
+)
+@pytest.mark.parametrize("options", [(), (OPTION,)])
+def test_the_applications_own_limiter_still_fails(laravel, store, options):
+    route = "abort_if(RateLimiter::tooManyAttempts('texts', 1), 429); RateLimiter::hit('texts');"
+    laravel(f"{route} {ATOMIC}", store=store)
+    database = ["--sql=schema.sql", "--dialect=mariadb"] if store == "database" else []
+    assert check(*options, *database).startswith("FAILED")
+
+
+@pytest.mark.needs("mariadb")
+def test_state_in_the_database_may_expire_during_a_pause(laravel):
+    laravel(ATOMIC, store="database", counts_the_form=True)
+    options = OPTION, "--sql=schema.sql", "--dialect=mariadb", "--deadline=61000"
+    assert check(*options, pauses=1).startswith(BOTH)
+
+
+@pytest.mark.parametrize(
+    ("route", "obstacle"),
+    [
+        ("session()->regenerate();", "A starts a new one"),
+        ("Redis::get(sessionKey());", "A also uses it in another way, with GET"),
+    ],
+)
+def test_a_session_that_is_not_only_loaded_and_saved_stays(laravel, route, obstacle):
+    laravel(f"{route} {ATOMIC}")
+    assert f"Still shared: the session, because {obstacle}" in check(OPTION)
+
+
+def test_a_use_of_the_session_that_only_a_race_reaches_is_a_doubt(laravel):
+    laravel("return locked(add(...)) ?: abort(409, (string) Redis::del(sessionKey()));")
+    assert "in a way that no serial run does" in check(OPTION)
+
+
+def test_a_search_that_gives_up_prints_the_option(laravel):
+    laravel(ATOMIC)
+    report = check("--moves=12")
+    assert f"Quicker check: {OPTION} leaves out the session and the count of" in report, report
+    assert OPTION + " leaves" not in check("--moves=1", OPTION)
+
+
+def test_the_lock_check_and_the_json_name_what_was_left_out(laravel):
+    laravel(LOCKED)
+    report = check(OPTION, "--check=correct-lock")
+    assert report.startswith(f"{BOTH} Otherwise: ") and "total-lock" in report, report
+    assert json.loads(check(OPTION, "--json"))["private_middleware"] == ["session", "throttle"]
+
+
+def test_python_has_the_same_option_and_replays_with_it(laravel):
+    laravel("return add();", settings="'session.driver' => 'array',")
+    worker = request("app.php", "GET /add")
+    options = {"check": serializable_outcome, "private_middleware": True}
+    failure = explore(worker, pauses=0, first=True, **options)
+    assert failure.verdict == VIOLATED and "private_middleware=True" in str(failure)
+    schedule = failure.counterexample.schedule
+    assert len(schedule) == 4 and replay(worker, schedule, **options).broken
+    # The same worker shares the throttle again in a search without the option.
+    shared = explore(worker, check=serializable_outcome, pauses=0, first=True)
+    assert len(shared.counterexample.schedule) > 4
