@@ -76,8 +76,8 @@ def advice(leftovers: Sequence[Leftover]) -> str:
     patterns = tuple(each.pattern for each in leftovers)
     keys = "that key" if len(patterns) == 1 else "those keys"
     return (
-        "If the leftover does harm, undo it when the work does not happen, or do it only afterwards. "
-        f"To check that, add {option('forbid_leftover', patterns)}\n"
+        "If the leftover does harm, undo it when the work does not happen, or do it only "
+        f"afterwards. To check that, add {option('forbid_leftover', patterns)}\n"
         f"If it is harmless, you can remove the condition, which also hides any race on {keys}. "
         f"For that, add {option('ignore', patterns)}"
     )
