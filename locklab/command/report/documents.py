@@ -27,7 +27,7 @@ def as_markdown(report: Report, failure: Failure) -> str:
         f"**{_markdown(report.title)}**",
         *map(_markdown, failure.summary),
         code_block("text", "\n".join(step_lines(failure.excerpt, Style(), all_steps=False))),
-        code_block("text", _lead(report)) if report.lead else "",
+        code_block("text", _lead(report)) if _lead(report) else "",
         code_block("mermaid", sequence(excerpt)),
         f"<details><summary>All steps ({len(trace.steps)})</summary>",
         code_block("text", "\n".join(step_lines(failure.excerpt, Style(), all_steps=True))),
@@ -54,7 +54,7 @@ def as_html(report: Report, failure: Failure) -> str:
         f"{_table(failure.excerpt, all_steps=True)}</details>",
         f"<details{state}><summary>Timeline</summary>{timeline(trace, theme='live').svg}</details>",
         "<h2>What was checked</h2>",
-        f"<pre>{escape(_lead(report))}</pre>" if report.lead else "",
+        f"<pre>{escape(_lead(report))}</pre>" if _lead(report) else "",
         _labelled(report.facts),
         notes and f"<ul>{notes}</ul>",
         f"<h2>Replay it</h2>\n<pre>{escape(trace.call)}</pre>",
@@ -66,7 +66,7 @@ def as_html(report: Report, failure: Failure) -> str:
 
 
 def _lead(report: Report) -> str:
-    return Style(_LEAD_WIDTH).fit("\n".join(report.lead).strip("\n"))
+    return Style(_LEAD_WIDTH).fit("\n".join([*report.warnings, *report.lead]).strip("\n"))
 
 
 def _markdown(text: str) -> str:

@@ -89,6 +89,7 @@ def _printable(text: str) -> str:
 def as_text(report: Report, style: Style, all_steps: bool = False, is_final: bool = True) -> str:
     """Render a report. Only the final one has the commands and the advice."""
     title = [style.labelled(style.fit(report.title), _STATUS_COLOURS[report.status])]
+    title += (style.labelled(style.fit(warning)) for warning in report.warnings)
     hidden = () if all_steps else report.routine
     facts = [style.labelled(style.fit(fact)) for fact in report.facts if fact not in hidden]
     notes = [style.fit(f"- {note}") for note in report.notes if note not in hidden]
