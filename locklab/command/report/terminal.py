@@ -24,7 +24,7 @@ _DEFAULT_WIDTH, _MIN_WIDTH = 96, 40
 _MAX_COMMAND_LENGTH, _MAX_REPLY_LENGTH = 240, 120
 #: The class and the start of the message of an exception that a program stores or logs.
 _EXCEPTION = re.compile(r"\b\w+(Exception|Error): .{0,80}")
-_LABEL = re.compile(r"PASSED,|[A-Z][\w-]*(\s+[\w-]+){0,4}( \([^)]*\))?:(?!\S)")
+_LABEL = re.compile(r"PASSED( within bounds[.,]|,)|[A-Z][\w-]*(\s+[\w-]+){0,4}( \([^)]*\))?:(?!\S)")
 #: An indented row of a table, up to the start of its second column.
 _FIRST_COLUMN = re.compile(r" +\S+( \S+)* {2,}")
 _UNBREAKABLE_SPACE = "\0"
