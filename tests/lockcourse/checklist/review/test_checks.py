@@ -93,8 +93,9 @@ def test_the_query_log_shows_a_run_and_its_settings_are_restored(database: str) 
         ask("CREATE DATABASE labkit_query_log")
         application.select_db("labkit_query_log")
         ask("CREATE TABLE orders (id INT PRIMARY KEY)", application)
-        ask(save)
-        ask(turn_on)  # The application is already connected, as a worker would be.
+        for _ in range(2):  # A second attempt must not save the first one's settings.
+            ask(save)
+            ask(turn_on)  # The application is already connected, as a worker would be.
         for statement in RUN:
             ask(statement, application)
         log = ask(read)
@@ -152,12 +153,12 @@ def test_monitor_shows_the_key_its_expiry_its_renewal_and_its_release(redis_serv
     address = f'redis-cli() {{ command redis-cli -s {socket} "$@"; }}'
     with in_a_terminal(f"{address}; {command}") as terminal:
         read_until(terminal, "OK")
-        with client.lock("order:42", timeout=60) as lock:
+        with client.lock("evaluation:42", timeout=60) as lock:
             lock.reacquire()
         client.echo("finished")
         shown = read_until(terminal, "finished").lower()
-    assert re.search(r'"set" "order:42" "\w+" "nx" "px" "60000"', shown)
-    assert 'lua] "pexpire" "order:42"' in shown and 'lua] "del" "order:42"' in shown
+    assert re.search(r'"set" "evaluation:42" "\w+" "nx" "px" "60000"', shown)
+    assert 'lua] "pexpire" "evaluation:42"' in shown and 'lua] "del" "evaluation:42"' in shown
     assert "evalsha" not in shown
 
 
