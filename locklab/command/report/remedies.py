@@ -99,13 +99,17 @@ def at_isolation_level(trace: Trace, advice: Advice, read: Operation) -> Advice:
     return Advice.SERIALIZABLE if uses_one_snapshot(settings, transaction) else advice
 
 
+def is_session_of_request(trace: Trace, write: Operation) -> bool:
+    """Without requests, a "session" is the application's own data, such as a game."""
+    return write.saves_session and bool(responses_in(trace.pending))
+
+
 def for_lost_update(trace: Trace, race: Race) -> Advice:
     """Choose how to change one row or key without overwriting another worker's change."""
     in_redis = not race.write.exchange.command.statement
     if in_redis and race.write.overwrites[""].lstrip("-").replace(".", "", 1).isdecimal():
         return _within_redis(race)
-    # Without requests, a "session" is the application's own data, such as a game.
-    if race.write.saves_session and responses_in(trace.pending):
+    if is_session_of_request(trace, race.write):
         return Advice.SESSION_LOCK
     if in_redis:  # A script cannot redo what the program did to a serialized value.
         return Advice.CHECKLIST

@@ -37,6 +37,10 @@ class KeyChange(StrEnum):
     CHANGED = auto()
 
 
+class _Encrypted(ValueError):
+    """Laravel has encrypted this session."""
+
+
 def differing_keys(actual: bytes | str, expected: bytes | str) -> dict[str, KeyChange] | None:
     """Return the keys that differ, in sorted order, or None if a payload cannot be read.
 
@@ -59,6 +63,15 @@ def read_session(payload: bytes) -> _Session | None:
         return _read(payload)
     except (ValueError, RecursionError, zlib.error):
         return None
+
+
+def is_encrypted(payload: bytes) -> bool:
+    """Whether the payload changes with every save, even if the session does not."""
+    try:
+        _read(payload)
+    except (ValueError, RecursionError, zlib.error) as error:
+        return isinstance(error, _Encrypted)
+    return False
 
 
 def read_django_messages(cookie: str) -> list[str]:
@@ -97,7 +110,7 @@ def _read(payload: bytes | str) -> _Session:
     elif data.startswith((b"{", b"[")):
         value = json.loads(data)
         if isinstance(value, dict) and {"iv", "value", "mac"} <= value.keys():
-            raise ValueError("Laravel has encrypted this session.")
+            raise _Encrypted
     elif _HEADER.match(data):
         value, end = _php_value(data, 0)
         if end != len(data):

@@ -186,3 +186,18 @@ def test_a_stale_entry_without_a_ttl_is_named(looks_first, cleared, anomaly):
 
     trace = replay({"A": change, "B": show}, "B B A A B", check=lambda lab: "page is wrong")
     assert diagnose(trace).anomaly == anomaly
+
+
+def test_a_race_for_a_throttle_does_not_hide_the_session():
+    def worker(me):
+        is_new = not me.redis.get("session:1")
+        me.redis.get("hits")
+        me.redis.set("hits:timer", 1, nx=True, ex=60)
+        me.redis.incr("hits")
+        if is_new:
+            me.event("effect", key="rent")
+            me.redis.set("session:1", "rented", ex=60)
+        return Response(200)
+
+    found = diagnose(replay(worker, "A B" + " A B" * 4, check=serializable_outcome))
+    assert '"session:1"' in found.explanation and found.advice is Advice.SESSION_LOCK

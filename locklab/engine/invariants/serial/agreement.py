@@ -35,7 +35,7 @@ def record_agreement(
         patterns = finding.retry_with["ignore"]  # without these, the check passed
         assert isinstance(patterns, tuple)
         final.differing.update(patterns)
-    elif isinstance(finding, Doubt) and finding.reason is Reason.SHARED_MIDDLEWARE:
+    elif isinstance(finding, Doubt) and _blames_only_middleware(finding):
         state = Ignored(Scope.of(separate(serial).private).patterns, set())
         written = serial.comparison.delta(store_state).added
         final.differing.update(map(pattern_for, filter(state.covers, written)))
@@ -60,3 +60,7 @@ def record_agreement(
         and record.location[0] not in serial.comparison.extended_keys
         and not (ignored.covers(record) or record.location in serial.locks)
     )
+
+
+def _blames_only_middleware(doubt: Doubt) -> bool:
+    return doubt.reason is Reason.SHARED_MIDDLEWARE and not doubt.details["rest"]

@@ -12,8 +12,9 @@ to B, and a search may leave it out. With `throttle:1,1`, B is no longer refused
 A session that requests share must also stay if one of them stores more than a flash message in it.
 
 Known gaps: the test sees only what these requests do one at a time. Two requests never reach a
-limit of three, so a burst that exceeds it is missed. So is a lost flash message, and any change
-that a refused request makes to an encrypted or pickled session. No fault hits a private command.
+limit of three, so a burst that exceeds it is missed. So is a lost flash message, a refused
+request that uses up its limit, and any change that such a request makes to an encrypted session.
+No fault hits a private command.
 """
 
 from __future__ import annotations

@@ -20,6 +20,7 @@ def symfony(flash, user=1):
     return f'_sf2_attributes|a:1:{{s:4:"user";i:{user};}}_symfony_flashes|{flashes}'.encode()
 
 
+ENCRYPTED = base64.b64encode(b'{"iv": "a", "value": "b", "mac": "c"}')
 ERRORS = {"default": {"format": ":message", "messages": {"email": ["Taken."]}}}
 
 
@@ -27,7 +28,7 @@ ERRORS = {"default": {"format": ":message", "messages": {"email": ["Taken."]}}}
     ("loaded", "saved", "expected"),
     [
         (laravel(), laravel(page="/other"), SavedSession()),
-        (laravel(["note"], note="Old."), laravel(), SavedSession()),
+        (laravel(["note"], note="Old."), laravel(), SavedSession(spent="note")),
         (laravel(["note"], note="Hi"), laravel(["note"], note="Hi"), SavedSession("note: Hi")),
         (
             laravel(),
@@ -37,13 +38,15 @@ ERRORS = {"default": {"format": ":message", "messages": {"email": ["Taken."]}}}
         (
             laravel(notes="a"),
             laravel(["note"], note="Hi"),
-            SavedSession("note: Hi", (("notes", "(removed)"),)),
+            SavedSession("note: Hi", (("notes", "(removed)"),), spent="notes"),
         ),
         (symfony(""), symfony("Hi"), SavedSession("note: Hi")),
         (symfony("Not shown yet"), symfony("Not shown yet"), SavedSession()),
-        (symfony(""), symfony("", user=2), SavedSession(data=(("user", "2"),))),
+        (symfony(""), symfony("", user=2), SavedSession(data=(("user", "2"),), spent="user")),
         (b"\x80pickle", b"\x80pickle", SavedSession()),
-        (b"\x80pickle", b"\x80other", SavedSession(unreadable=r"\x80other")),
+        (b"\x80pickle", b"\x80other", SavedSession(unreadable=r"\x80other", spent="data")),
+        (b"other", ENCRYPTED, SavedSession(unreadable=ENCRYPTED.decode())),
+        (b'{"user": 1}', b'{"user": 1, "_messages": "Hi"}', SavedSession("_messages: Hi")),
     ],
 )
 def test_flash_messages_are_told_from_data(loaded, saved, expected):

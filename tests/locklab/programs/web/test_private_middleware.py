@@ -104,9 +104,15 @@ def test_a_correct_route_is_undecided_and_passes_with_the_printed_option(laravel
     doubt = check(before="AB=GET /form")
     assert doubt.startswith("UNDECIDED: A schedule does not match"), doubt
     assert f"Next: To check the rest, add {OPTION}." in doubt and "--ignore" not in doubt
-    assert "total" not in doubt.partition("Data that differs:")[2].partition("Data that agrees")[0]
     report = check(OPTION, before="AB=GET /form")
     assert report.startswith(BOTH) and "Please wait." in report, report
+
+
+def test_the_data_of_a_route_that_refuses_clearly_is_not_blamed(laravel):
+    laravel("return locked(add(...)) ?: abort(409);")
+    report = check()
+    assert report.startswith("UNDECIDED") and "may have a bug" not in report, report
+    assert "total" in report.partition("Data that agrees:")[2].partition("Servers")[0]
 
 
 @pytest.mark.parametrize("options", [(), (OPTION,)])
@@ -129,6 +135,13 @@ def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
 def test_a_loser_that_does_not_say_so_is_not_excused(laravel, loser):
     laravel(f"return locked(add(...)) ?: {loser};")
     assert "Reason: work_missing" in check(OPTION)
+
+
+def test_without_the_option_missing_work_is_not_blamed_on_the_middleware_alone(laravel):
+    laravel("return locked(add(...)) ?: back()->with('status', 'Added.');")
+    report = check()
+    assert "so your own code may have a bug" in report, report
+    assert "total" in report.partition("Data that differs:")[2].partition("Data that agrees")[0]
 
 
 def test_a_loser_may_not_spend_what_is_in_its_session(laravel):
