@@ -151,8 +151,13 @@ def _obstacle(
     serial: SerialExecutions, own: Recording, found: Sequence[Recording], orders: list[_Order]
 ) -> str | None:
     """Say why the state must stay shared, as far as the runs with shared state show that."""
+    first = serial.run_alone(own.worker, serial.start)
+    assert first is not None  # It was recorded.
+    recorded = sum(map(len, own.replies.values()))
+    if len(_commands(first)) - len(_commands(first, without=[own])) > recorded:
+        return f"{own.worker} also sends the same commands from other code"
     if own.kind is Middleware.SESSION:
-        if obstacle := _session_obstacle(serial, own):
+        if obstacle := _session_obstacle(serial, first, own):
             return obstacle
     elif own.table and not all(signature.names for signature in own.replies):
         return f"its keys are too short to tell them from the other rows of {own.table}"
@@ -168,9 +173,8 @@ def _obstacle(
     return None
 
 
-def _session_obstacle(serial: SerialExecutions, own: Recording) -> str | None:
-    run, start = serial.run_alone(own.worker, serial.start), serial.contents(serial.start)
-    assert run is not None
+def _session_obstacle(serial: SerialExecutions, run: SoloRun, own: Recording) -> str | None:
+    start = serial.contents(serial.start)
     if not all(name in start for name in own.written):  # Its random ID would differ between runs.
         before = option("before", '"GET /page-with-the-form"')
         return f"{own.worker} starts a new one (unless that is intended, add {before})"

@@ -20,6 +20,7 @@ from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.contents import differences
 from locklab.engine.model.middleware import Middleware, Recording
 from locklab.engine.model.response import response_in
+from locklab.engine.model.store import Key
 from locklab.engine.search.state_space import STORE_STATE, StateSpace
 
 #: The first schedules reach all of the middleware, and they fit into this many store states.
@@ -99,5 +100,11 @@ def _guess(space: StateSpace) -> Iterator[Middleware]:
     if any(is_session(record) for name in names for record in records_of(name, start[name])):
         yield Middleware.SESSION
     states = islice(stores.state_ids, _EARLY_STATES)
-    if any(throttle_keys(differences(start, stores.contents(each))[1]) for each in states):
+    changes = (differences(start, stores.contents(each))[1] for each in states)
+    if any(throttle_keys(each) or any(map(_is_window, each.values())) for each in changes):
         yield Middleware.THROTTLE
+
+
+def _is_window(key: Key) -> bool:
+    """After `throttleWithRedis()`, Laravel keeps each count in a hash with these fields."""
+    return isinstance(key.value, dict) and key.value.keys() == {b"start", b"end", b"count"}

@@ -36,6 +36,7 @@ function sessionKey()
     return config('cache.prefix') . session()->getId();
 }
 
+BOOT
 $middleware = ['web', 'throttle:LIMIT,1'];
 $app = Application::configure(basePath: __DIR__)
     ->withRouting(using: fn () => Route::middleware($middleware)->group(function () {
@@ -45,7 +46,7 @@ $app = Application::configure(basePath: __DIR__)
         })->withoutMiddleware('UNCOUNTED');
         Route::any('/add', function () { ROUTE });
     }))
-    ->withMiddleware()->withExceptions()->create();
+    ->withMiddleware(MIDDLEWARE)->withExceptions()->create();
 $app->booting(fn () => config([
     'app.key' => 'this-example-key-is-not-a-secret',
     'logging.default' => 'stderr',
@@ -60,8 +61,25 @@ SCHEMA = """
 CREATE TABLE sessions (id VARCHAR(255) PRIMARY KEY, user_id BIGINT, ip_address VARCHAR(45),
     user_agent TEXT, payload TEXT NOT NULL, last_activity INT NOT NULL);
 CREATE TABLE cache (`key` VARCHAR(255) PRIMARY KEY, value TEXT NOT NULL, expiration INT NOT NULL);
+INSERT INTO cache VALUES ('laravel-cache-settings', 'i:1;', 2000000000);
 CREATE TABLE cache_locks (`key` VARCHAR(255) PRIMARY KEY, owner VARCHAR(255), expiration INT);
 """
+SYMFONY = """<?php
+use Symfony\\Component\\HttpFoundation\\Session\\{Session, Storage};
+
+require 'Symfony/Component/HttpFoundation/autoload.php';
+
+$handler = new Storage\\Handler\\PdoSessionHandler(getenv('DATABASE_URL'));
+$session = new Session(new Storage\\NativeSessionStorage([], $handler));
+$session->set('user', 1);
+$redis = new Redis();
+$redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
+$redis->set('total', $redis->get('total') + 10);
+$session->save();
+"""
+SYMFONY_SCHEMA = """CREATE TABLE sessions (sess_id VARBINARY(128) PRIMARY KEY, sess_data BLOB,
+    sess_lifetime INT UNSIGNED, sess_time INT UNSIGNED);"""
+DATABASE = "--sql=schema.sql", "--dialect=mariadb"
 OPTION = "--private-middleware"
 BOTH = "PASSED within bounds. Not checked: the session, and whether `throttle` enforces its limit."
 LOCKED = "return locked(add(...)) ?: back()->with('error', 'Please wait.');"
@@ -73,13 +91,17 @@ def laravel(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "bootstrap/cache").mkdir(parents=True)
 
-    def write(route, limit=60, store="redis", settings="", counts_the_form=False):
+    def write(
+        route, limit=60, store="redis", settings="", boot="", middleware="", counts_the_form=False
+    ):
         values = {
             "ROUTE": route,
             "UNCOUNTED": "none" if counts_the_form else "throttle:LIMIT,1",
             "LIMIT": str(limit),
             "STORE": store,
             "SETTINGS": settings,
+            "BOOT": boot,
+            "MIDDLEWARE": middleware,
         }
         source = APPLICATION
         for name, value in values.items():
@@ -164,6 +186,11 @@ def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, setting
     assert settings or report.startswith("FAILED")
 
 
+def test_without_the_option_a_cart_is_not_excused_by_the_throttle(laravel):
+    laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}")
+    assert check(before="AB=GET /form").startswith("FAILED")
+
+
 def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
     laravel("session('paid') || Redis::incr('total'); return back()->with('paid', true);")
     report = check(OPTION, before="AB=GET /form")
@@ -185,22 +212,56 @@ def test_a_limit_that_is_reached_stays_in_the_search(laravel):
 def test_the_applications_own_limiter_still_fails(laravel, store, options):
     route = "abort_if(RateLimiter::tooManyAttempts('texts', 1), 429); RateLimiter::hit('texts');"
     laravel(f"{route} {ATOMIC}", store=store)
-    database = ["--sql=schema.sql", "--dialect=mariadb"] if store == "database" else []
+    database = DATABASE if store == "database" else ()
     assert check(*options, *database).startswith("FAILED")
 
 
 @pytest.mark.needs("mariadb")
 def test_state_in_the_database_may_expire_during_a_pause(laravel):
     laravel(ATOMIC, store="database", counts_the_form=True)
-    options = OPTION, "--sql=schema.sql", "--dialect=mariadb", "--deadline=61000"
-    assert check(*options, pauses=1).startswith(BOTH)
+    assert check(OPTION, *DATABASE, "--deadline=61000", pauses=1).startswith(BOTH)
+
+
+@pytest.mark.needs("mariadb")
+def test_a_lock_in_the_database_is_undecided_and_passes_with_the_option(laravel):
+    route = "Cache::get('settings'); return locked(add(...)) ?: abort(409);"
+    laravel(route, store="database")
+    assert "Reason: shared_middleware" in check(*DATABASE)
+    assert check(OPTION, *DATABASE).startswith(BOTH)
+
+
+@pytest.mark.needs("mariadb")
+def test_a_throttle_with_short_keys_in_the_database_stays(laravel):
+    unhashed = "Illuminate\\Routing\\Middleware\\ThrottleRequests::shouldHashKeys(false);"
+    laravel(ATOMIC, store="database", settings="'cache.prefix' => '',", boot=unhashed)
+    assert "because its keys are too short" in check(OPTION, *DATABASE)
+
+
+@pytest.mark.needs("mariadb")
+def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "app.php").write_text(SYMFONY, "utf-8")
+    (tmp_path / "schema.sql").write_text(SYMFONY_SCHEMA, "utf-8")
+    report = check(OPTION, *DATABASE, before="AB=GET /form")
+    assert not report.startswith("FAILED") and "because A locks its row" in report, report
+
+
+def test_a_plain_failure_costs_no_extra_runs(laravel):
+    laravel("return add();", settings="'session.driver' => 'array',")
+    worker = request("app.php", "GET /add")
+    middleware_steps = []
+    worker.middleware_steps = lambda *arguments: middleware_steps.append(arguments) or {}
+    assert explore(worker, check=serializable_outcome, pauses=0, first=True).verdict == VIOLATED
+    assert not middleware_steps
 
 
 @pytest.mark.parametrize(
     ("route", "obstacle"),
     [
         ("session()->regenerate();", "A starts a new one"),
-        ("Redis::get(sessionKey());", "A also uses it in another way, with GET"),
+        ("session()->getHandler()->destroy(session()->getId()); exit;", "A deletes it"),
+        ("Redis::ttl(sessionKey());", "A also uses it in another way, with TTL"),
+        ("Redis::get(sessionKey());", "A also sends the same commands from other code"),
     ],
 )
 def test_a_session_that_is_not_only_loaded_and_saved_stays(laravel, route, obstacle):
@@ -213,9 +274,12 @@ def test_a_use_of_the_session_that_only_a_race_reaches_is_a_doubt(laravel):
     assert "in a way that no serial run does" in check(OPTION)
 
 
-def test_a_search_that_gives_up_prints_the_option(laravel):
-    laravel(ATOMIC)
-    report = check("--moves=12")
+@pytest.mark.parametrize(
+    ("middleware", "moves"), [("", 12), ("fn ($each) => $each->throttleWithRedis()", 7)]
+)
+def test_a_search_that_gives_up_prints_the_option(laravel, middleware, moves):
+    laravel(ATOMIC, middleware=middleware)
+    report = check(f"--moves={moves}")
     assert f"Quicker check: {OPTION} leaves out the session and the count of" in report, report
     assert OPTION + " leaves" not in check("--moves=1", OPTION)
 
