@@ -143,6 +143,12 @@ def test_a_lost_update_is_blamed_on_the_applications_data(laravel, options):
     assert check(*options).startswith("FAILED: laravel-database-total is 10")
 
 
+def test_the_headline_names_the_data_although_the_session_differs_too(laravel):
+    spend = "Redis::incrby('total', session()->pull('coupon') ? 10 : 0);"
+    laravel(f"{spend} return back()->with('total', Redis::get('total'));")
+    assert check(before="AB=GET /form").startswith("FAILED: laravel-database-total is 20")
+
+
 def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
     laravel(LOCKED)
     report = check(OPTION, pauses=1)
@@ -213,7 +219,8 @@ def test_the_applications_own_limiter_still_fails(laravel, store, options):
     route = "abort_if(RateLimiter::tooManyAttempts('texts', 1), 429); RateLimiter::hit('texts');"
     laravel(f"{route} {ATOMIC}", store=store)
     database = DATABASE if store == "database" else ()
-    assert check(*options, *database).startswith("FAILED")
+    report = check(*options, *database)
+    assert report.startswith("FAILED") and "Still shared" not in report, report
 
 
 @pytest.mark.needs("mariadb")
@@ -228,6 +235,13 @@ def test_a_lock_in_the_database_is_undecided_and_passes_with_the_option(laravel)
     laravel(route, store="database")
     assert "Reason: shared_middleware" in check(*DATABASE)
     assert check(OPTION, *DATABASE).startswith(BOTH)
+
+
+@pytest.mark.needs("mariadb")
+def test_the_option_is_not_offered_once_it_is_given(laravel):
+    route = "Cache::increment('settings'); return locked(add(...)) ?: abort(409);"
+    laravel(route, store="database")
+    assert "shared_middleware" not in check(OPTION, *DATABASE)
 
 
 @pytest.mark.needs("mariadb")
