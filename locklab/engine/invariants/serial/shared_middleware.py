@@ -10,7 +10,7 @@ from itertools import chain, filterfalse, islice
 from typing import NamedTuple
 
 from locklab.engine.invariants.name_guesses import is_session, may_be_middleware, throttle_keys
-from locklab.engine.invariants.ownership import Location
+from locklab.engine.invariants.ownership import Location, members_of
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for_key
 from locklab.engine.invariants.serial.comparison.records import Kind, Record, records_of
 from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE
@@ -107,4 +107,4 @@ def _guess(space: StateSpace) -> Iterator[Middleware]:
 
 def _is_window(key: Key) -> bool:
     """After `throttleWithRedis()`, Laravel keeps each count in a hash with these fields."""
-    return isinstance(key.value, dict) and key.value.keys() == {b"start", b"end", b"count"}
+    return not key.row and {name for name, _ in members_of(key.value)} == {"start", "end", "count"}
