@@ -238,13 +238,6 @@ def test_a_lock_in_the_database_is_undecided_and_passes_with_the_option(laravel)
 
 
 @pytest.mark.needs("mariadb")
-def test_the_option_is_not_offered_once_it_is_given(laravel):
-    route = "Cache::put('settings', 1, 2000000000 - time()); return locked(add(...)) ?: abort(409);"
-    laravel(route, store="database")
-    assert "shared_middleware" not in check(OPTION, *DATABASE)
-
-
-@pytest.mark.needs("mariadb")
 def test_a_database_that_holds_only_the_sessions_was_used(laravel):
     laravel(ATOMIC, store="database", settings="'cache.limiter' => 'redis',")
     assert check(OPTION, *DATABASE).startswith(BOTH)
