@@ -26,8 +26,8 @@ def obstacle(source: str, definitions: Sequence[str]) -> str:
 
 
 def _is_for_jupyter(module: str, name: str) -> bool:
-    """Whether labkit defines the name itself: a widget, a chart or a run on a real server."""
+    """Whether it is a widget, a chart, a run on a real server, or the checklist's Python code."""
     if not name or name in ("my_database", "my_language"):  # they return their defaults
         return False
     value = getattr(importlib.import_module(module), name)
-    return str(getattr(value, "__module__", "")).startswith("labkit")
+    return str(getattr(value, "__module__", "")).startswith(("labkit", "lockcourse.checklist"))

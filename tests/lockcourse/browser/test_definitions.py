@@ -72,13 +72,14 @@ def test_an_experiment_is_run_for_the_name_that_it_assigns():
         ("my_database()", ""),
         ("predict('01-crash')", "predict()"),
         ("run_for_real(print)", "run_for_real()"),
+        ("decide({})", "decide()"),
         ("days", "NumPy"),
     ],
 )
 def test_a_cell_can_run_unless_it_needs_a_widget_a_server_or_a_missing_package(source, reason):
     definitions = [
         "import numpy as np\nfrom labkit import explore, my_database, predict, run_for_real, shop",
-        "days = np.arange(30)",
+        "from labkit import decide\ndays = np.arange(30)",
     ]
     problem = obstacle(source, definitions)
     assert reason in problem and bool(problem) == bool(reason)
