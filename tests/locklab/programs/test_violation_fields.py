@@ -22,6 +22,7 @@ from locklab.engine.invariants.locks.work import Activity, Work
 from locklab.engine.model.verdict import Reason
 from locklab.engine.model.violations import Violation
 from locklab.stores import sqlite
+from tests.locklab.programs.test_diagnosis import count
 
 LARAVEL_KEY = "laravel-database-laravel-cache-5c785c036466adea360111aa28563bfd556b5fba"
 
@@ -32,11 +33,6 @@ def shop(lab):
         "INSERT INTO item VALUES (1, 0)",
         "CREATE TABLE tag (name TEXT PRIMARY KEY)",
     )
-
-
-def count(me, key="n"):
-    me.redis.set("seen", me.redis.get("seen") or 1)  # a harmless race
-    me.redis.set(key, int(me.redis.get(key) or 0) + 1)
 
 
 def sell(me):

@@ -28,14 +28,13 @@ from itertools import chain
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.commands import Command
-from locklab.engine.model.contents import differences
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.middleware import Middleware, Recording, Separation, Signature
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import response_in
 from locklab.engine.model.timestamps import start_s
 from locklab.engine.model.trace import Trace, step_of
-from locklab.engine.model.transitions import Transition
+from locklab.engine.model.transitions import Transition, touched_names
 from locklab.engine.search.state_space import StateSpace
 from locklab.sql.tokens import Kind
 
@@ -113,9 +112,9 @@ def _recording(worker: str, kind: Middleware, steps: Sequence[Transition]) -> Re
     replies = defaultdict(list)
     for command, reply in sent:
         replies[signature_of(command, names)].append(reply)
-    changed = (chain(s.overwritten_keys, *differences(s.before, s.after)) for s in steps)
+    written = frozenset(chain(*map(touched_names, steps)))
     recorded = {signature: tuple(each) for signature, each in replies.items()}
-    return Recording(worker, kind, names, recorded, frozenset(chain(*changed)), table)
+    return Recording(worker, kind, names, recorded, written, table)
 
 
 def _separate(serial: SerialExecutions, found: tuple[Recording, ...]) -> Separation:

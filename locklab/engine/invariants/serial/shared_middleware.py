@@ -21,6 +21,7 @@ from locklab.engine.model.contents import differences
 from locklab.engine.model.middleware import Middleware, Recording
 from locklab.engine.model.response import response_in
 from locklab.engine.model.store import Key
+from locklab.engine.model.transitions import stored_names
 from locklab.engine.search.state_space import STORE_STATE, StateSpace
 
 #: The first schedules reach all of the middleware, and they fit into this many store states.
@@ -55,7 +56,7 @@ class Scope(NamedTuple):
         names = {
             name
             for step in steps
-            for name in chain(step.overwritten_keys, differences(step.before, step.after)[1])
+            for name in stored_names(step)
             if name in step.after
             and any(map(may_be_middleware, records_of(name, step.after[name])))
         }

@@ -27,8 +27,8 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.data_access import Write, writes_between
 from locklab.engine.invariants.effects import add_effects
+from locklab.engine.invariants.serial.comparison.differences import SERIALLY
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
-from locklab.engine.invariants.serial.outcome.endings import SERIALLY
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult
 from locklab.engine.model import violations
 from locklab.engine.model.timestamps import DAY_S, dates

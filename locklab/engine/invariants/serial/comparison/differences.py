@@ -14,7 +14,7 @@ from locklab.engine.model.violations import Breach, Place, Violation
 _MAX_COLUMNS, _MAX_WIDTH = 3, 64
 #: The steps show a key by its whole name, and Laravel's default prefix alone has 31 characters.
 _MAX_NAME_WIDTH = 250
-_SERIALLY = "if the workers ran one at a time"
+SERIALLY = "if the workers ran one at a time"
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,9 +74,9 @@ class Difference:
         )
 
     def __str__(self) -> str:
-        return self._sentence(_SERIALLY)
+        return self._sentence(SERIALLY)
 
-    def as_violation(self, condition: str = _SERIALLY) -> Violation:
+    def as_violation(self, condition: str = SERIALLY) -> Violation:
         """`condition` says when the record would have its expected value."""
         record = self.record
         place = Place(record.container, bool(record.table), record.name if record.table else "")

@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import NamedTuple
 
-from locklab.engine.invariants.serial.outcome.endings import SERIALLY, Ending, phrase
+from locklab.engine.invariants.serial.comparison.differences import SERIALLY
+from locklab.engine.invariants.serial.outcome.endings import Ending, phrase
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.model.commands import RETURNED, FailedAfterResponse
 from locklab.engine.model.option_names import option
