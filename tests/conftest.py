@@ -29,7 +29,7 @@ RUN_FIRST = (
 )
 #: The tests in these files share no fixture, so any process can take the next one. They run last.
 DIVISIBLE = (
-    "tests/lockcompat/test_notebooks.py",
+    "tests/saved/test_notebooks.py",
     "tests/lockcourse/checklist/patterns/test_scenarios.py",
 )
 

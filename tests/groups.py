@@ -56,7 +56,7 @@ GROUPS = {
         "tests/locklab/programs/test_laravel_guide.py",
         "tests/locklab/programs/test_skill.py",
     ),
-    "releases": ("tests/lockcompat/",),
+    "releases": ("tests/saved/",),
     "packaging": (
         "tests/project/hub/",
         "tests/project/test_action.py",

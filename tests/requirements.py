@@ -82,7 +82,7 @@ def _installed(product: str) -> object:
 
 
 def _chromium() -> object:
-    from locklab.command.checkup import chromium
+    from lockcourse.command.checkup import chromium
 
     return chromium()
 

@@ -33,7 +33,7 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from lockcourse.workbook import opening
 from lockcourse.workbook.copies import strip_outputs
-from locklab.command.checkup import chromium
+from lockcourse.command.checkup import chromium
 from tests.browser import website
 from tests.browser.firefox import Firefox, firefox
 from tests.project.source import ROOT

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.browser
 def test_the_checklist_is_served_as_a_standalone_page(browser, monkeypatch):
     monkeypatch.delenv("DISPLAY", raising=False)
     monkeypatch.delenv("WAYLAND_DISPLAY", raising=False)
-    command = [sys.executable, "-u", "-m", "locklab", "decide", "--page"]
+    command = [sys.executable, "-u", "-m", "labkit", "decide", "--page"]
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True) as process:
         try:
             address = re.search(r"http://127\.0\.0\.1:\d+/", process.stdout.readline())[0]

@@ -6,7 +6,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.lockcompat.recordings import recorded
+from tests.saved.recordings import recorded
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 CELL = "locklab:code:00-start-here:cell-12"

@@ -18,7 +18,7 @@ from lockcourse.kit.solved import solved
 from lockcourse.workbook import copies, progress
 from lockcourse.workbook.files import CHECKOUT, MODE_VARIABLE, chapter_number, originals
 from tests.labkit.test_stepper_challenge import ATTACK, challenge
-from tests.lockcompat.recordings import recorded
+from tests.saved.recordings import recorded
 
 NOTEBOOKS = {chapter_number(path): path for path in originals(CHECKOUT)}
 GRADER_CALL = re.compile(r"(?m)^exercises\.ch(\w+)\.(\w+)\(")

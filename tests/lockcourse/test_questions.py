@@ -24,7 +24,7 @@ def test_every_question_is_asked_once_or_kept_for_old_copies():
     code = "\n".join(source for path in NOTEBOOKS for source in sources(path, "code"))
     asked = re.findall(r'predict\("([^"]+)"\)', code)
     released = "".join(
-        path.read_text("utf-8") for path in ROOT.glob("tests/lockcompat/*/notebooks.json")
+        path.read_text("utf-8") for path in ROOT.glob("tests/saved/*/notebooks.json")
     )
     retired = {key for key in QUESTIONS if f'predict(\\"{key}\\")' in released} - set(asked)
     assert sorted([*asked, *retired]) == sorted(QUESTIONS)

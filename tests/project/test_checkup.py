@@ -17,7 +17,7 @@ import labkit
 from labkit import __main__
 from lockcourse.exercises import readiness, settings
 from lockcourse.workbook.files import MODE_VARIABLE
-from locklab.command import checkup
+from lockcourse.command import checkup
 from locklab.stores.postgresql import server as postgresql
 from tests.project.packages import locked, requirements
 from tests.project.source import ROOT

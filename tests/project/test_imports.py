@@ -14,7 +14,7 @@ import pytest
 import labkit.ttl
 import locklab
 from locklab.compat.moved import new_name
-from tests.lockcompat.recordings import notebooks
+from tests.saved.recordings import notebooks
 from tests.project.source import LOCKLAB, PACKAGES, ROOT, modules
 
 HEAVY = {"redis", "fakeredis", "matplotlib", "ipywidgets", "greenlet", "numpy", "IPython"}

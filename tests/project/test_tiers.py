@@ -30,7 +30,7 @@ def test_sampled(number): ...
 """
 EVERY_TIER = ["--tier=default", "--tier=full", "--tier=repeats"]
 SAVED_DATA_AND_RELEASED_NAMES = [
-    *(ROOT / "tests/lockcompat").glob("test_*.py"),
+    *(ROOT / "tests/saved").glob("test_*.py"),
     ROOT / "tests/browser/test_backup.py",
     ROOT / "tests/browser/test_saved_data.py",
     ROOT / "tests/lockcourse/checklist/test_migration.py",
@@ -81,4 +81,4 @@ def test_no_test_of_saved_data_or_released_names_is_a_repeat():
     output = subprocess.check_output(
         [*command, *SAVED_DATA_AND_RELEASED_NAMES], cwd=ROOT, text=True
     )
-    assert set(re.findall(r"(?m)^(\S+)::", output)) == {"tests/lockcompat/test_notebooks.py"}
+    assert set(re.findall(r"(?m)^(\S+)::", output)) == {"tests/saved/test_notebooks.py"}

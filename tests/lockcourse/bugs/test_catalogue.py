@@ -17,7 +17,7 @@ from lockcourse.bugs.results import RESULTS_FILE, read_results
 from lockcourse.bugs.rules import lock_contended
 from lockcourse.bugs.workers import correct_worker, raw_lock_worker
 from locklab import LabkitError, mutual_exclusion, replay
-from locklab.__main__ import main
+from lockcourse.command.commands import main
 from tests.lockcourse.bugs.marks import marks_for
 from tests.project.source import ROOT
 

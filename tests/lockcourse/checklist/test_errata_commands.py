@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from locklab.command.commands import main
+from lockcourse.command.commands import main
 from tests.project.source import ROOT
 
 

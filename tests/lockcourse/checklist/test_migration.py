@@ -8,7 +8,7 @@ import pytest
 from lockcourse.checklist.migration import migrate, translation_table
 from lockcourse.checklist.migration.vocabulary import vocabulary
 from lockcourse.checklist.model import AnswerError, catalogue, recommend
-from tests.lockcompat.recordings import recorded
+from tests.saved.recordings import recorded
 
 HERE = Path(__file__).parent
 RELEASED = recorded("checklist")["9b9e72e"]

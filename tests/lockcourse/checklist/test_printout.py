@@ -8,7 +8,7 @@ import pytest
 from lockcourse.checklist.code.rendering import render_for_reader
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from locklab.command.commands import main
+from lockcourse.command.commands import main
 
 STACK = "--framework laravel --database mysql"
 

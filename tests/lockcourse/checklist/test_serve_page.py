@@ -7,7 +7,7 @@ from http.server import ThreadingHTTPServer
 import pytest
 
 from lockcourse.checklist.web import serve_page
-from locklab.command import commands
+from lockcourse.command import commands
 
 
 @pytest.mark.slow(portable=True)

@@ -11,7 +11,7 @@ import pytest
 from lockcourse.workbook import copies
 from lockcourse.workbook.__main__ import main
 from lockcourse.workbook.files import WorkbookError, find_by_number, originals
-from locklab.command.checkup import LAB_PY
+from lockcourse.installation import LAB_PY
 from tests.project.source import ROOT
 
 NAME = "01-break-it.ipynb"

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from locklab.command.checkup import LAB_PY
+from lockcourse.installation import LAB_PY
 from tests.project.source import ROOT
 
 pytestmark = pytest.mark.slow

@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from lockcourse.checklist.model import catalogue
-from locklab.command import commands
+from lockcourse.command import commands
 from tests.locklab.programs.test_laravel_guide import APPLICATION, PHPUNIT_XML
 from tests.project.source import ROOT
 

@@ -9,7 +9,7 @@ import pytest
 
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
-from locklab.__main__ import main
+from lockcourse.command.commands import main
 from locklab.command import explore_options
 from locklab.command.invariants import parse_invariant
 from tests.lockcourse.checklist.patterns.harness.catalogue import databases, selected_patterns
