@@ -26,7 +26,6 @@ COVERED_BY: dict[str, set[str]] = {
     "notebooks/": CHAPTERS | {"contract"},
     "notebooks/php/": CHAPTERS | {"graders", "contract"},
     "labkit/": CHAPTERS | {"graders", "widgets", "releases", "packaging"},
-    "lockcompat/": CHAPTERS | {"checklist", "releases"},
     "lockcourse/": ALL - {"patterns"},
     "lockcourse/book/": {"course", "website", "widgets", "releases", "packaging"},
     "lockcourse/checklist/": ALL - {"graders", "stores"},
@@ -40,7 +39,6 @@ COVERED_BY: dict[str, set[str]] = {
     # Every group uses the checker, but they take hours, so CI and the release run the others.
     "locklab/": {"engine"},
     "locklab/command/": {"programs"},
-    "locklab/compat/": {"releases"},
     "locklab/drawing/": {"engine", "widgets"},
     "locklab/engine/": {"engine", "programs"},  # Many verdicts are tested only on programs.
     "locklab/programs/": {"programs"},

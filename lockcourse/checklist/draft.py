@@ -3,7 +3,7 @@
 from pathlib import Path
 from typing import Any
 
-from lockcourse.checklist.advice import Advice
+from lockcourse.checklist.decision import Decision
 from lockcourse.checklist.migration.vocabulary import check
 from lockcourse.checklist.model import deny
 from lockcourse.checklist.model.schema import Fact
@@ -32,9 +32,9 @@ class Draft:
         self.history: list[dict[str, Any]] = []
 
     @property
-    def decision(self) -> Advice:
+    def decision(self) -> Decision:
         """The advice for the valid answers."""
-        return Advice(check(self.answers)[0], self.history)
+        return Decision(check(self.answers)[0], self.history)
 
     @property
     def questions(self) -> tuple[Fact, ...]:

@@ -91,12 +91,6 @@ class Index:
     uncovered: list[str]
     by_problem: dict[str, list[int]]
 
-    @property
-    def documents(self) -> list[tuple[int, int, int]]:
-        """Each document as (position in `hits`, weight, number of terms), for released callers."""
-        lengths = Counter(number for found in self.postings.values() for number in found)
-        return [(number, NAME, lengths[number]) for number in range(len(self.hits))]
-
 
 def search(query: str) -> list[Hit]:
     """The best matches, or nothing if the text is unrelated.

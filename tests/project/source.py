@@ -9,7 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 LOCKLAB = ROOT / "locklab"
-PACKAGES = ("labkit", "lockcourse", "locklab", "lockcompat")
+PACKAGES = ("labkit", "lockcourse", "locklab")
 
 
 def project_files() -> list[Path]:

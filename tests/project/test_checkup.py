@@ -15,9 +15,9 @@ import pytest
 
 import labkit
 from labkit import __main__
+from lockcourse.command import checkup
 from lockcourse.exercises import readiness, settings
 from lockcourse.workbook.files import MODE_VARIABLE
-from lockcourse.command import checkup
 from locklab.stores.postgresql import server as postgresql
 from tests.project.packages import locked, requirements
 from tests.project.source import ROOT
@@ -184,7 +184,10 @@ def test_the_worst_case_fits_one_screen(monkeypatch):
         "locklab/__init__",
         "locklab/__main__",
         "labkit/__main__",
-        "locklab/command/checkup",
+        "lockcourse/__init__",
+        "lockcourse/installation",
+        "lockcourse/command/checkup",
+        "lockcourse/command/commands",
         "locklab/command/commands",
     ],
 )

@@ -13,9 +13,8 @@ import pytest
 
 import labkit.ttl
 import locklab
-from locklab.compat.moved import new_name
-from tests.saved.recordings import notebooks
 from tests.project.source import LOCKLAB, PACKAGES, ROOT, modules
+from tests.saved.recordings import notebooks
 
 HEAVY = {"redis", "fakeredis", "matplotlib", "ipywidgets", "greenlet", "numpy", "IPython"}
 #: Packages that only the notebooks need.
@@ -35,22 +34,9 @@ PACKAGE_IMPORTS = {
     "labkit": {"lockcourse", "locklab"},
     "lockcourse": {"locklab"},
     "locklab": set(),
-    "lockcompat": {"labkit", "lockcourse", "locklab"},
 }
 #: Entry points may import any subpackage of locklab, and are not listed in its import table.
-ENTRY_POINTS = {"__init__", "__main__", "compat"}
-#: These modules offer released names, and so may import `lockcompat` or `locklab.compat`.
-USE_COMPAT = {
-    "labkit/__init__.py",
-    "labkit/checklist_widget.py",
-    "labkit/contention/__init__.py",
-    "labkit/predicting.py",
-    "lockcourse/checklist/decided.py",
-    "lockcourse/checklist/saved.py",
-    "lockcourse/checklist/terminal.py",
-    "locklab/command/invariants.py",
-    "locklab/command/explore.py",
-}
+ENTRY_POINTS = {"__init__", "__main__"}
 #: The engine's packages, lowest first.
 ENGINE_LAYERS = ["model", "redis", "runtime", "reduction", "search", "invariants", "soundness"]
 #: The table in locklab's docstring, whose lines look like `stores -> sql engine`.
@@ -91,35 +77,13 @@ def subpackage_of(path):
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("package", PACKAGES)
 def test_a_package_imports_only_the_packages_below_it(package):
-    wrong = []
-    for path, name in own_imports(ROOT / package):
-        allowed = {package, *PACKAGE_IMPORTS[package]}
-        if path.as_posix() in USE_COMPAT:
-            allowed.add("lockcompat")
-        if path.is_relative_to("locklab/command"):
-            allowed.add("lockcourse")  # another test checks that this is lazy
-        if name[0] not in allowed:
-            wrong.append(f"{path} imports {'.'.join(name)}")
-    assert wrong == []
-
-
-def test_no_current_class_inherits_from_compatibility_code():
-    def in_compat(module):
-        return module.startswith(("lockcompat", "locklab.compat"))
-
-    wrong = []
-    for path in modules():
-        name = ".".join(path.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__")
-        if in_compat(name) or not re.search(r"(?m)^class \w+\(", path.read_text("utf-8")):
-            continue
-        wrong += [
-            f"{name}.{cls.__name__} inherits from {base.__module__}.{base.__name__}"
-            for cls in vars(importlib.import_module(name)).values()
-            if isinstance(cls, type) and cls.__module__ == name
-            for base in cls.__bases__
-            if in_compat(base.__module__)
-        ]
-    assert wrong == []
+    allowed = {package, *PACKAGE_IMPORTS[package]}
+    upward = [
+        f"{path} imports {'.'.join(name)}"
+        for path, name in own_imports(ROOT / package)
+        if name[0] not in allowed
+    ]
+    assert upward == []
 
 
 def test_the_notebooks_import_only_labkit():
@@ -130,17 +94,6 @@ def test_the_notebooks_import_only_labkit():
         for name in imported_names(cell, "")
     }
     assert imported & set(PACKAGES) == {"labkit"}
-
-
-@pytest.mark.slow(portable=True)
-def test_no_current_module_imports_a_released_path():
-    aliased = [
-        f"{path} imports {'.'.join(name)}"
-        for package in ("labkit", "lockcourse", "locklab")
-        for path, name in own_imports(ROOT / package)
-        if new_name(".".join(name[:-1]))
-    ]
-    assert aliased == []
 
 
 def test_the_import_table_lists_exactly_the_existing_subpackages():
@@ -159,8 +112,6 @@ def test_every_import_is_in_the_table():
         if subpackage in ENTRY_POINTS or name[0] != "locklab":
             continue
         allowed = {*TABLE[subpackage], subpackage, "__version__"}
-        if path.as_posix() in USE_COMPAT:
-            allowed.add("compat")
         if path.as_posix() == "locklab/engine/report_text.py":
             allowed.add("drawing")  # only in `as_html`
         if len(name) == 1 or name[1] not in allowed:
@@ -205,7 +156,7 @@ for name in {names}:
 
 @pytest.mark.slow(portable=True)
 def test_the_checker_imports_without_the_course():
-    result = import_without({*OF_NOTEBOOKS, "labkit", "lockcourse", "lockcompat"}, ["locklab"])
+    result = import_without({*OF_NOTEBOOKS, "labkit", "lockcourse"}, ["locklab"])
     assert result.returncode == 0, result.stderr[-2000:]
 
 
@@ -267,7 +218,7 @@ def test_an_unknown_attribute_lists_the_exports():
     "package",
     [
         path.parent.relative_to(ROOT).as_posix()
-        for pattern in ("lockcourse", "lockcompat", "locklab/*", "locklab/programs/*")
+        for pattern in ("lockcourse", "locklab/*", "locklab/programs/*")
         for path in sorted(ROOT.glob(f"{pattern}/__init__.py"))
     ]
     + [f"lockcourse/{name}" for name in ("bugs", "checklist", "site", "ttl")],

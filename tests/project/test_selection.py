@@ -170,7 +170,7 @@ def test_an_unknown_commit_is_an_error_that_says_what_to_do(capsys):
 @pytest.mark.repeat(portable=True)
 def test_a_run_reports_the_time_of_each_group():
     tests = [
-        "tests/saved/test_glossary.py",
+        "tests/saved/test_controls.py",
         f"{__file__}::test_shared_checklist_code_selects_every_pattern",
     ]
     command = [sys.executable, "-m", "pytest", "-q", *tests]

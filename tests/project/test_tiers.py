@@ -29,7 +29,7 @@ def test_php(): ...
 def test_sampled(number): ...
 """
 EVERY_TIER = ["--tier=default", "--tier=full", "--tier=repeats"]
-SAVED_DATA_AND_RELEASED_NAMES = [
+SAVED_DATA = [
     *(ROOT / "tests/saved").glob("test_*.py"),
     ROOT / "tests/browser/test_backup.py",
     ROOT / "tests/browser/test_saved_data.py",
@@ -78,7 +78,5 @@ def test_every_test_is_in_exactly_one_shard(collect):
 def test_no_test_of_saved_data_or_released_names_is_a_repeat():
     """Only the old notebooks take so long that they are sampled."""
     command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "--tier=repeats"]
-    output = subprocess.check_output(
-        [*command, *SAVED_DATA_AND_RELEASED_NAMES], cwd=ROOT, text=True
-    )
+    output = subprocess.check_output([*command, *SAVED_DATA], cwd=ROOT, text=True)
     assert set(re.findall(r"(?m)^(\S+)::", output)) == {"tests/saved/test_notebooks.py"}

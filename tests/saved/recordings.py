@@ -1,6 +1,7 @@
-"""Read the recordings of earlier commits, and read notebooks in the same format."""
+"""Read the recordings of earlier commits, and list the notebooks and addresses of this one."""
 
 import json
+import re
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
@@ -41,6 +42,22 @@ def notebooks(root: Path) -> dict[str, list[str]]:
         ]
         for path in sorted(root.glob("notebooks/*.ipynb"))
     }
+
+
+def site_addresses(folder: Path) -> list[str]:
+    """List the entry pages, their anchors, and the addresses of the cases."""
+    from lockcourse import bugs
+    from lockcourse.site.build_site import write_top_pages
+
+    write_top_pages(folder)
+    addresses = set()
+    for page in folder.glob("*.html"):
+        html = page.read_text("utf-8")
+        addresses.add(page.name)
+        addresses.update(f"{page.name}#{anchor}" for anchor in re.findall(r'id="([Fq]\d+)"', html))
+        for link, fault in set(re.findall(r'href="(cases/(F\d+)\.html)"', html)):
+            addresses.update([link, *(f"{link}#{case.name}" for case in bugs.of(fault))])
+    return sorted(addresses)
 
 
 def free_text(record: dict[str, Any]) -> dict[str, str]:

@@ -5,8 +5,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from locklab.command.build_site import decision
-from locklab.decision import load
+from lockcourse.checklist import load
+from lockcourse.site.build_site import decision
 from tests.saved.recordings import covering, distinct, recorded
 
 RECORDED = distinct(recorded("checklist"))
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.parametrize("old", RECORDED.values(), ids=RECORDED)
 def test_a_record_loads_with_its_answers_and_recommendation(old):
     saved = load(json.dumps(old["record"]))
     assert (saved.answers, saved.unused) == (old["record"]["answers"], {})
-    assert saved.decision.design == old["record"]["result"]["design"]
+    assert saved.decision.stored_result["design"] == old["record"]["result"]["design"]
 
 
 @pytest.mark.slow(portable=True)
@@ -32,7 +32,7 @@ def test_every_possible_answer_is_still_accepted(old):
 def test_a_link_opens_with_its_recommendation(old, link_texts):
     text = link_texts[old["link"]]
     assert old["record"]["name"] in text
-    assert load(json.dumps(old["record"])).decision.explanation.name in text
+    assert load(json.dumps(old["record"])).decision.title in text
 
 
 @pytest.fixture(scope="module")

@@ -115,7 +115,6 @@ def assemble(result: Recommendation, answers: Answers) -> View:
         "runner_up": runner_up,
         "open_questions": _open_questions(result, migrate(answers).answers),
         "pull_request": _pull_request(shown, facts) if isinstance(shown, Diff) else None,
-        "setup": "",  # a released key, whose code is now in the library notes
     }
     view["lead"] = lead(result, shown, view)
     add_shared_steps(facts, shown, view)
@@ -142,7 +141,6 @@ def _case_view(result: Recommendation) -> View | None:
     return {
         "recipe": recipe.id,
         "invariant": fix.invariant if fix else "",
-        "unit": fix.adapt if fix else "",  # a released key, whose text is now in `adapt`
         "adapt": fix.adapt if fix else "",
         "tempting": fix.tempting if fix else "",
         "replaces": replaced,

@@ -7,7 +7,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from typing import Any, Protocol, TypeGuard
 
-from locklab.engine.model.adapter import adapted
 from locklab.engine.model.causes import Cause
 from locklab.engine.model.commands import Command
 from locklab.engine.model.middleware import Middleware, Recording
@@ -113,5 +112,5 @@ def is_external(worker: Any) -> TypeGuard[AbstractContextManager[Any]]:
 
 def external_programs(workers: Iterable[Any]) -> list[ExternalProgram]:
     """Return the distinct external programs among the workers."""
-    distinct = {id(worker): worker for worker in workers if is_external(worker)}
-    return [adapted(worker) for worker in distinct.values()]
+    distinct: dict[int, Any] = {id(worker): worker for worker in workers if is_external(worker)}
+    return list(distinct.values())

@@ -4,9 +4,9 @@ from itertools import product
 
 import pytest
 
-from lockcourse.checklist.advice import Advice
 from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.texts import load_text
+from lockcourse.checklist.decision import Decision
 from lockcourse.checklist.model import UNKNOWN, catalogue
 from lockcourse.checklist.records import record
 from lockcourse.checklist.review.gaps import asks_about_a_lock, form, review, verdict
@@ -29,7 +29,7 @@ def test_every_listing_and_every_fix_without_one_gives_a_verdict_and_a_reason():
 
 
 def test_a_lock_that_discards_a_second_refund_must_wait_or_requeue():
-    advice = Advice(STACK | {"recipe": "refunded_twice", "refunded_twice.duplicate": "record"})
+    advice = Decision(STACK | {"recipe": "refunded_twice", "refunded_twice.duplicate": "record"})
     for text in (" ".join(advice.first_screen.split()), record(advice, form="pr").markdown):
         assert "A Redis lock is not enough." in text
         assert "make the work wait, or requeue it" in text
@@ -38,7 +38,7 @@ def test_a_lock_that_discards_a_second_refund_must_wait_or_requeue():
 
 def test_a_lock_that_saves_paid_work_is_kept():
     answers = {"recipe": "harmless_double_run", "harmless_double_run.second_run": "nothing"}
-    lead = Advice(STACK | answers).view["lead"]
+    lead = Decision(STACK | answers).view["lead"]
     assert "keep" in lead["lock"]["existing"].lower()
     assert "no lock" not in lead["title"].lower()
 

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from prometheus_client import CollectorRegistry
 
-from lockcourse.checklist import Page
-from lockcourse.checklist.advice import Advice
+from lockcourse.checklist import load
+from lockcourse.checklist.decision import Decision
 from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.migration import migrate
 from lockcourse.checklist.migration.vocabulary import check, vocabulary
@@ -113,7 +113,7 @@ def assert_same_advice(inputs):
         answers, view = migrate(given).answers, result_view(given)
         denials = [deny(answers, one["fact"]) for one in view["assumptions"]]
         record = pull_request(view, typed, link(given))
-        request = brief(typed["name"], [plan(view, {}, Advice(given).answered)])
+        request = brief(typed["name"], [plan(view, {}, Decision(given).answered)])
         return [answers, next_questions(answers), view, denials, record, request]
 
     assert_same(javascript, python, inputs)
@@ -196,11 +196,11 @@ def assert_same_records(sources):
     }"""
 
     def python(source):
-        opened = Page()
-        opened.load(source)
+        opened = Draft()
+        opened.restore(load(source))
         saved = json.loads(opened.record("pr").json)
         del saved["result"]["answers_used"]
-        for key in opened.decision.record_fields:  # The page does not track controls.
+        for key in "blockers", "to_build":  # The page does not track controls.
             saved["result"][key] = opened.decision.view["result"][key]
         return [saved, opened.decision.changed_advice]
 

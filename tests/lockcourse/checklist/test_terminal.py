@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist import Page, check_file, terminal
+from lockcourse.checklist import check_file, terminal
+from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.result import result_view
 from locklab.command.report.advice import Advice
@@ -119,7 +120,7 @@ def test_a_script_answers_the_six_review_questions_by_number():
 
 
 def test_denying_an_assumption_changes_the_result():
-    page = Page("own")
+    page = Draft()
     page.answers.update(problem="lost_update", change_kind="edit", all_writers="no")
     while page.questions:
         page.set(page.questions[0].id, page.questions[0].typical)
@@ -173,7 +174,7 @@ def test_a_problem_from_a_family_lists_its_situations_except_in_a_released_scrip
 
 
 def test_combining_rules_does_not_roll_back_a_counted_attempt():
-    page = Page("own")
+    page = Draft()
     page.answers.update(next(paths("attempt_limit_bypassed")))
     second = ("=I will describe", "1213", "=Under load", "=only use the database")
     closing = " ".join(converse(*second, page=page)[1].split()).partition("tested together")[2]
@@ -183,7 +184,7 @@ def test_combining_rules_does_not_roll_back_a_counted_attempt():
 
 def test_a_rule_that_another_fix_covers_is_dropped_with_the_reason():
     every_path = (path for recipe in catalogue().recipes for path in paths(recipe))
-    page = Page("own")
+    page = Draft()
     page.answers.update(next(one for one in every_path if result_view(one)["case"]["replaces"]))
     covered = catalogue().recipes[page.decision.view["case"]["replaces"][0]]
     known = next(paths(covered.id))
@@ -267,7 +268,7 @@ def test_the_stack_is_remembered_only_on_request_and_can_be_changed():
 
 
 def test_a_situation_that_names_its_database_overrides_the_earlier_one():
-    page = Page("own")
+    page = Draft()
     other = ("=not my situation", "database is locked", "=SQLite reports", "=On a local disk")
     converse(*DEADLOCK, *LARAVEL, *other, page=page)
     assert page.decision.view["parts"][0]["database"] == "sqlite"

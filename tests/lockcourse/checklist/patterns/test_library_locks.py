@@ -3,9 +3,6 @@
 recipes/test_redis_advice.py shows that they fail on their default clients.
 """
 
-import importlib
-from unittest.mock import Mock
-
 import pytest
 import redis
 
@@ -20,7 +17,6 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     stacks,
     uses_library_lock,
 )
-from tests.lockcourse.checklist.patterns.harness.lab import redis_url
 from tests.lockcourse.checklist.patterns.harness.network_faults import (
     READ_TIMEOUT_SECONDS,
     REDIS_DATABASE,
@@ -83,20 +79,6 @@ CALLS = {
     "single_flight": "get_or_compute(redis, 'report:7', work)",
     "single_flight/access_token": "access_token(redis, 'report:7', work)",
 }
-
-
-@pytest.mark.parametrize("pattern", ["redis_lock", "renewed_redis_lock", "single_flight"])
-def test_a_released_function_still_works_when_imported(pattern: str) -> None:
-    """An import runs the lines of every variant. The function waits for a busy lock."""
-    module = importlib.import_module(f"locklab.decision.patterns.{pattern}.code")
-    work = Mock(return_value="done")
-    task = Mock(build=work, run_next_step=work, is_finished=lambda: work.called)
-    with redis.Redis.from_url(redis_url(), decode_responses=True) as client:
-        client.flushdb()
-        client.set("lock:report:7", "other", px=50)
-        scope = vars(module) | {"redis": client, "work": work, "task": task, "job": Mock()}
-        assert eval(CALLS[pattern].replace(", 7)", ", 7, job)"), scope)
-        assert work.call_count == 1 and not client.exists("lock:report:7")
 
 
 @pytest.mark.parametrize("pattern", ["single_flight", "single_flight/access_token"])

@@ -7,8 +7,8 @@ python -m tests.lockcourse.checklist.recipes.paths RECIPE [STACK] [--details]
 import sys
 from collections.abc import Iterator
 
-from lockcourse.checklist.advice import Advice
 from lockcourse.checklist.code.folders import COMMANDS, FRAMEWORKS, code_file, schema_file
+from lockcourse.checklist.decision import Decision
 from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.view.lead import View, listings
 
@@ -36,7 +36,7 @@ def paths(recipe, stack="laravel"):
             pending += [answers | {question.id: value} for value in question.choices]
 
 
-def sources(advice: Advice) -> Iterator[tuple[str, str]]:
+def sources(advice: Decision) -> Iterator[tuple[str, str]]:
     """Yield each file under lockcourse/checklist with what it supplies. Earlier ones override."""
     result, view = advice.recommendation, advice.view
     change, shown = view["pull_request"], listings(view)
@@ -70,7 +70,7 @@ def _listing_sources(part: View, framework: str) -> Iterator[tuple[str, str]]:
 if __name__ == "__main__":
     for path in paths(*(word for word in sys.argv[1:] if word != "--details")):
         chosen = {key: value for key, value in path.items() if key not in STACK_FACTS}
-        advice = Advice(path)
+        advice = Decision(path)
         print(f"=== {chosen}")
         for file, role in sources(advice):
             print(f"--- lockcourse/checklist/{file}: {role}")

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from lockcourse.checklist.advice import Advice
+from lockcourse.checklist.decision import Decision
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each
 from tests.requirements import php_of
 
@@ -71,7 +71,7 @@ def test_a_failing_email_ends_in_failed_jobs_and_can_be_sent(tmp_path, screen, d
     recipe, answers, example = SCREENS[screen]
     stack = {"stack_framework": "laravel", "stack_database": database, "stack_redis": "yes"}
     choices = {f"{recipe}.{key}": value for key, value in answers.items()}
-    view = Advice(stack | choices | {"recipe": recipe}).view
+    view = Decision(stack | choices | {"recipe": recipe}).view
     code = view["parts"][0]["code"]
     work, retry = re.findall(r"`php artisan (.*?)`", " ".join(view["lead"]["steps"]))
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockcourse.checklist.advice import Advice
 from lockcourse.checklist.code.folders import PATTERNS
+from lockcourse.checklist.decision import Decision
 from tests.lockcourse.checklist.recipes.paths import paths, sources
 
 STOCK, PATTERN = "recipes/last_item_oversold.toml", "patterns/conditional_update"
@@ -11,7 +11,7 @@ STOCK, PATTERN = "recipes/last_item_oversold.toml", "patterns/conditional_update
 
 def files(recipe: str, stack: str) -> list[str]:
     """The files of the recipe's first result, which must all exist."""
-    names = [file for file, _ in sources(Advice(next(paths(recipe, stack))))]
+    names = [file for file, _ in sources(Decision(next(paths(recipe, stack))))]
     assert all((PATTERNS.parent / name).is_file() for name in names)
     return names
 

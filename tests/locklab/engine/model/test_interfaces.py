@@ -1,15 +1,13 @@
 """A missing safety check is an error in built-in code, and has a default only in users' code."""
 
-import sys
 from types import SimpleNamespace
 
 import pytest
 
-from lockcompat.stores.object_store import objects
-from locklab import explore, process, stores
+from locklab import LabkitError, explore, stores
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
-from locklab.engine.model.external import ExternalProgram, external_programs
+from locklab.engine.model.external import ExternalProgram
 from locklab.engine.model.sql_errors import SqlError
 from locklab.engine.model.store import Key, Store
 from locklab.engine.runtime.handles import create_store
@@ -22,7 +20,6 @@ BUILT_IN = {
     "sqlite": lambda: stores.sqlite("CREATE TABLE t (n INTEGER)"),
     "service": stores.service,
     "redis": stores.redis_server,
-    "objects": objects,
 }
 
 
@@ -59,14 +56,12 @@ def test_renaming_the_race_check_does_not_turn_undecided_into_holds(monkeypatch)
 
 
 @pytest.mark.parametrize("member", sorted(ExternalProgram.__abstractmethods__))
-def test_a_built_in_program_defines_every_member_and_is_not_adapted(member):
-    program = process([sys.executable, "-c", ""])
+def test_a_built_in_program_defines_every_member(member):
     assert member in vars(ExternalWorker)
-    assert external_programs([program, print, program]) == [program]
 
 
 class Counter:
-    """A resource and its store, with only the methods that every release required."""
+    """A resource and its store, with only the methods that are required."""
 
     count = 0
 
@@ -104,17 +99,27 @@ def find_overlap(self, states):
 
 
 @pytest.mark.parametrize("bases", [(Counter,), (Counter, Store)])
-@pytest.mark.parametrize(
-    ("replies", "race_check"), [("unblocked_replies", "unchecked_race"), ("served", "untried")]
-)
-def test_a_users_store_needs_only_the_released_members(bases, replies, race_check):
-    members = {"__module__": __name__, replies: ()}
+def test_a_users_store_needs_only_the_required_members(bases):
+    members = {"__module__": __name__, "unblocked_replies": (), "served": "an unrelated member"}
     assert search(type("Plain", bases, members)(), add).verdict == HOLDS
-    members |= {race_check: find_overlap, "server_version": "Counter 1"}
+    members |= {"unchecked_race": find_overlap, "server_version": "Counter 1"}
     result = search(type("Careful", bases, members)(), add)
     assert result.verdict == "undecided"
     assert "A1 and B1 overlap." in str(result)
     assert "Counter 1" in result.servers
+
+
+@pytest.mark.parametrize("bases", [(Counter,), (Counter, Store)])
+@pytest.mark.parametrize(
+    ("members", "message"),
+    [
+        ({"unblocked_replies": (), "untried": find_overlap}, "`untried`.*`unchecked_race`"),
+        ({"served": ()}, "`served`.*`unblocked_replies`"),
+    ],
+)
+def test_a_member_that_the_checker_would_ignore_is_an_error(bases, members, message):
+    with pytest.raises(LabkitError, match=f"Your store Old defines {message}"):
+        search(type("Old", bases, members | {"__module__": __name__})(), add)
 
 
 def test_a_users_store_can_name_its_tables_and_skip_ids():
@@ -130,19 +135,6 @@ def test_a_users_store_can_name_its_tables_and_skip_ids():
     initial = states.initial_state(lambda _: states.declare("thing", Tables()))
     assert states.table_names == {"orders"}
     assert states.contents(states.skip_ids(initial, iter([7])))["thing.count"].value == 7
-
-
-def test_a_users_external_program_needs_only_to_be_a_context_manager():
-    class Program:
-        def __enter__(self): ...
-        def __exit__(self, *error): ...
-        def __call__(self, me):
-            me.redis.incr("n")
-
-    program = Program()
-    assert explore(program, check=lambda lab: None).verdict == HOLDS
-    program.elsewhere, program.has_database = {"a mail server"}, False
-    assert explore(program, check=lambda lab: None).verdict == "undecided"
 
 
 @pytest.mark.parametrize(

@@ -3,6 +3,7 @@
 from functools import cached_property
 
 from lockcourse.checklist.migration import controls, migrate
+from lockcourse.checklist.migration.vocabulary import check
 from lockcourse.checklist.model import UNKNOWN, Recommendation, catalogue, next_questions, recommend
 from lockcourse.checklist.model.schema import Answers, Fact
 from lockcourse.checklist.view import markdown
@@ -12,11 +13,14 @@ from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import details_text, first_screen_text, printable, wrapped
 
 
-class Advice:
+class Decision:
     """A recommendation. `answers` are as given, and `history` holds earlier records."""
 
     def __init__(self, answers: Answers, history: History = ()) -> None:
         self.answers, self.history = answers, history
+
+    def __repr__(self) -> str:
+        return f"<Decision: {self.title}>"
 
     def __str__(self) -> str:
         if not self.answers:
@@ -97,3 +101,17 @@ class Advice:
             blockers = [*self.recommendation.unmet_needs, *old["blockers"]]
             result |= {"blockers": blockers, "to_build": old["to_build"]}
         return result
+
+
+def decide(answers: Answers) -> Decision:
+    """Recommend the simplest pattern whose preconditions hold.
+
+    Args:
+        answers: facts from questions.toml, answers of models 2 and 3, or both. The result is
+            provisional while a missing answer could change it.
+
+    Raises:
+        AnswerError: an answer is invalid.
+    """
+    migrate(answers)  # raises if an answer is invalid
+    return Decision(check(answers)[0])
