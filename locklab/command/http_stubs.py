@@ -10,7 +10,7 @@ from pathlib import Path
 
 from locklab.command.database import NAME
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.reading import as_utf8, json_problem, parse_json
+from locklab.engine.model.reading import decode_text, json_problem, parse_json
 from locklab.stores.http_routes import Route, RoutedStub
 from locklab.stores.http_stub import HttpStub
 
@@ -58,7 +58,7 @@ def _read_response(target: str, file: str) -> tuple[bytes, str]:
     # A program that cannot parse the response takes its error path, which can hide a race.
     if file.lower().endswith(".json"):
         try:
-            body = as_utf8(body)
+            body = decode_text(body).encode()
             parse_json(body.decode())
         except ValueError as error:
             problem = "it is not UTF-8" if isinstance(error, UnicodeError) else json_problem(error)
@@ -66,9 +66,10 @@ def _read_response(target: str, file: str) -> tuple[bytes, str]:
                 f"--http {target}: {file} is not valid JSON: {problem}. Correct it. To send it "
                 "as it is, give it another extension, such as .txt."
             ) from error
-    elif content_type.startswith("text/") and content_type != "text/xml":  # XML names its encoding
-        with contextlib.suppress(UnicodeDecodeError):
-            body = as_utf8(body)
+    # XML names its encoding. A file of unknown type may be binary, with a 0 that passes for UTF-16.
+    elif content_type.startswith("text/") and content_type != "text/xml" and 0 not in body[:2]:
+        with contextlib.suppress(UnicodeError):
+            body = decode_text(body).encode()
     return body, content_type
 
 

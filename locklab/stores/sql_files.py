@@ -8,7 +8,7 @@ import zlib
 from pathlib import Path
 
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.reading import as_utf8
+from locklab.engine.model.reading import decode_text
 from locklab.stores.dump_limits import MAX_BYTES, check_size
 from locklab.stores.load_progress import notify
 
@@ -76,7 +76,7 @@ class FileReader:
             for magic, description in _OTHER_FORMATS.items():
                 if data.startswith(magic):
                     raise LabkitError(f"{path} is {description}")
-            text = as_utf8(data).decode("utf-8", "surrogateescape")
+            text = decode_text(data, "surrogateescape")
         except (gzip.BadGzipFile, EOFError, zlib.error, UnicodeDecodeError) as error:
             raise LabkitError(f"{path} is damaged ({error}). Export it again.") from error
         except OSError as error:

@@ -8,5 +8,5 @@ entries    unparsed values with their line numbers, and removal of summary rows
 numerals   number and duration formats such as "1.200,5" and "1 min 12 s"
 units      time units, and classification of column names
 typed      a single number or duration from a form field
-text       encoding detection and size limits
+text       reading a file as text, and size limits
 """

@@ -11,7 +11,8 @@ import math
 import os
 import re
 import statistics
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
@@ -29,7 +30,14 @@ from lockcourse.ttl.files.tables import (
     parse_json_table,
     parse_table,
 )
-from lockcourse.ttl.files.text import check_size, decode_text, read_text
+from lockcourse.ttl.files.text import (
+    UNDECODED,
+    check_size,
+    encoding_error,
+    file_text,
+    read_text,
+    replace_surrogates,
+)
 from lockcourse.ttl.files.units import UNIT_MS, UNITS, has_ambiguous_min
 from locklab.engine.model.errors import LabkitError
 
@@ -217,8 +225,8 @@ def read_durations(
     if isinstance(source, str) and _is_file_name(source):
         source = Path(source)
     if isinstance(source, Path):
-        text, _ = read_text(source, MAX_BYTES)
-        with explain_invalid_json(text, source.name):
+        text = read_text(source, MAX_BYTES, errors="surrogateescape")
+        with _explain_undecoded(source.name), explain_invalid_json(text, source.name):
             return _read(text, origin or source.name, True, unit, column, decimal, leave_out)
     check_size(len(source), MAX_BYTES, origin or "The text")
     return _read(source, origin, False, unit, column, decimal, leave_out)
@@ -245,9 +253,37 @@ def read_upload(
 ) -> Durations:
     """Read durations from an uploaded file. The options are those of `read_durations`."""
     check_size(len(content), MAX_BYTES, name)
-    text, _ = decode_text(content, name)
-    with explain_invalid_json(text, name):
+    text = file_text(content, name, errors="surrogateescape")
+    with _explain_undecoded(name), explain_invalid_json(text, name):
         return _read(text, name, True, unit, column, decimal, leave_out)
+
+
+@contextmanager
+def _explain_undecoded(name: str) -> Iterator[None]:
+    """If an error quotes bytes that could not be decoded, make it printable and name the cure."""
+    try:
+        yield
+    except LabkitError as error:
+        if UNDECODED.search(str(error)):
+            raise LabkitError(replace_surrogates(f"{error} {encoding_error(name)}")) from None
+        raise
+
+
+def _reject_undecoded(entries: Entries, unit: str | None, labels: Sequence[str], name: str) -> None:
+    """Raise LabkitError if text that the result depends on could not be decoded.
+
+    Other columns may contain anything, because Excel's plain CSV is not UTF-8.
+
+    Args:
+        labels: the values of `leave_out`, which are compared with every cell.
+    """
+    used = [entries.column, *entries.raw_values, *entries.warnings]
+    if unit is None:
+        used.append(entries.title)
+    if not all(map(str.isascii, labels)):
+        used += (cell for row in entries.rows for cell in row)
+    if UNDECODED.search("".join(used)):
+        raise encoding_error(name)
 
 
 def _read(
@@ -269,8 +305,9 @@ def _read(
     else:
         reject_log(lines, origin or "This text", pasted=not from_file)
         entries = _extract_entries(lines, column, decimal, origin)
-    entries = entries.without([leave_out] if isinstance(leave_out, str) else leave_out)
-    entries = entries.without_totals()
+    labels = [leave_out] if isinstance(leave_out, str) else list(leave_out)
+    entries = entries.without(labels).without_totals()
+    _reject_undecoded(entries, unit, labels, origin or "The text")
     if not entries.raw_values:
         raise _empty_error(origin)
     numbers, have_units = parse_values(
@@ -302,7 +339,7 @@ def _read(
         entries.locate,
         ask_unit=ask_unit,
         warnings=warnings,
-        notes=entries.notes,
+        notes=map(replace_surrogates, entries.notes),
     )
 
 

@@ -16,14 +16,15 @@ from dataclasses import dataclass, replace
 from lockcourse.ttl.files.numerals import is_duration, parse_values
 from locklab.engine.model.errors import LabkitError
 
-#: The labels of summary rows in several languages, for each aggregate function.
+#: The labels of summary rows in several languages, for each aggregate function. A dot stands for
+#: an accented letter, so that it also matches one that could not be decoded.
 _SUMMARY_LABELS = {
     "sum": r"(grand |sub)?totals?|summe|gesamt(summe)?|insgesamt|sum|somme|totale|suma|soma|"
     r"totaal|итого|合計|总计",
-    "mean": r"average|avg|mean|durchschnitt|mittel(wert)?|moyenne|promedio|media|média|gemiddelde",
-    "median": r"median(e|a)?|mediana|médiane",
-    "max": r"max(imum)?|maximal|longest|längste",
-    "min": r"min(imum)?|minimal|shortest|kürzeste",
+    "mean": r"average|avg|mean|durchschnitt|mittel(wert)?|moyenne|promedio|m.dia|gemiddelde",
+    "median": r"median(e|a)?|m.diane",
+    "max": r"max(imum)?|maximal|longest|l.ngste",
+    "min": r"min(imum)?|minimal|shortest|k.rzeste",
 }
 _SUMMARY_PATTERNS = {
     aggregate: re.compile(rf"({names})\W*", re.I) for aggregate, names in _SUMMARY_LABELS.items()

@@ -28,6 +28,8 @@ _NEEDS_SPLITTING = re.compile(r"\S[ \t;|,\[\]]+[\d.,]|[\[\]\"'#/,:;|]")
 _HEADER_SEARCH_LINES = 50  #: the number of lines to search for the first duration
 #: A single number with spaces as thousands separators, and an optional unit.
 _GROUPED = re.compile(r"[-+]?[1-9]\d{0,2}(?: \d{3}){1,2}(?:[.,]\d+)?([^\W\d]+)?")
+#: A number with an exponent, such as "5,144E+02", whose comma can only be a decimal one.
+_SCIENTIFIC = re.compile(r"[-+]?\d+,\d+e[-+]?\d+", re.I)
 #: A comment starting with # or //. "#9000" is excluded, because it may be a mistyped value.
 _COMMENT = re.compile(r"(?:^|\s)(?:#|//)(?!\s*[\d.,]+\s*$).*")
 
@@ -116,6 +118,7 @@ def _split(
         or decimal
         or any(re.search('[;|\t"]', text) for _, text in body)
         or any(has_unit(word) for _, word in commas)
+        or all(_SCIENTIFIC.fullmatch(word) for _, word in commas)
     ):
         return rows
     # Commas between digits separate values only if they cannot be part of a valid number.

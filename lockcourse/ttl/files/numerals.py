@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
+from lockcourse.ttl.files.text import UNDECODED
 from lockcourse.ttl.files.units import SUFFIX_MS, UNIT_MS
 from locklab.engine.model.errors import LabkitError
 
@@ -31,13 +32,15 @@ _PART = re.compile(rf"(\d+(?:[.,]\d+)?)[ \u00a0]*({_UNIT_NAME})\.?[ \u00a0]*")
 _CLOCK = re.compile(r"(?:(\d+):)?(\d{1,4}):([0-5]\d)([.,]\d+)?")
 _ISO = re.compile(r"pt(?=\d)(?:(\d+)h)?(?:(\d+)m)?(?:(\d+(?:[.,]\d+)?)s)?", re.I)
 _FIELD_MS = 3_600_000.0, 60_000.0, 1_000.0, 1_000.0  # hours, minutes, seconds, fraction
-_BEFORE_UNIT = re.compile(rf"(?<=\d)[ \t\u00a0]+({_UNIT_NAME})")
+_BEFORE_UNIT = re.compile(rf"(?<=\d)[ \t\u00a0]+({UNDECODED.pattern}?({_UNIT_NAME}))")
+_UNDECODED_INSIDE = re.compile(rf"{UNDECODED.pattern}(?=\w)")
 _NON_NUMERIC = re.compile(r"[^\d.,+\-\n]")
 
 
 def _invalid_line_pattern(decimal: str, thousands: str) -> re.Pattern[str]:
     """Build a pattern that matches any line that is not a number with these separators."""
-    integer = rf"([1-9]\d{{0,2}}([{thousands}]\d{{3}}){{1,2}}|\d*)"
+    # The separator in "5.144E+02" is a decimal one, so no exponent may follow a group of digits.
+    integer = rf"([1-9]\d{{0,2}}([{thousands}]\d{{3}}){{1,2}}(?!e)|\d*)"
     fraction = rf"([{decimal}]\d*)?(e[-+]?\d+)?"
     return re.compile(rf"^(?![-+]?(nan|inf|(?=[.,]?\d){integer}{fraction})$).*$", re.M | re.I)
 
@@ -53,12 +56,20 @@ def normalize_characters(text: str) -> str:
 
 def attach_units(text: str) -> str:
     """Remove the space between numbers and their units: "300 ms" becomes "300ms"."""
-    return _BEFORE_UNIT.sub(lambda m: m[1] if m[1].lower() in SUFFIX_MS else m[0], text)
+    return _BEFORE_UNIT.sub(lambda m: m[1] if m[2].lower() in SUFFIX_MS else m[0], text)
 
 
 def is_duration(raw: str) -> bool:
     """Whether the text is a bare number or a duration in any supported format."""
-    return _parse_value(raw) is not None
+    return _parse_value(_blank_undecoded(raw)) is not None
+
+
+def _blank_undecoded(raw: str) -> str:
+    """Let "350 µs" pass for a duration even if its "µ" could not be decoded.
+
+    The value is then selected and refused. Otherwise, another column could be read in its place.
+    """
+    return raw if raw.isascii() else _UNDECODED_INSIDE.sub("\u00a0", raw)
 
 
 def is_compound(text: str) -> bool:
@@ -73,7 +84,7 @@ def is_clock(raw: str) -> bool:
 
 def has_unit(raw: str) -> bool:
     """Whether the text is a duration with an explicit unit."""
-    parsed = _parse_value(raw)
+    parsed = _parse_value(_blank_undecoded(raw))
     return parsed is not None and parsed[1] is not None and not is_clock(raw)
 
 

@@ -1,71 +1,43 @@
-"""Read users' text files with encoding detection.
-
-Input is assumed to be UTF-8, UTF-16, UTF-32LE with a byte-order mark, or Windows-1252, which covers
-the usual output of editors, shells and spreadsheets.
-"""
+"""Read users' text files, which must be UTF-8 or UTF-16, up to a size limit."""
 
 from __future__ import annotations
 
-import codecs
-import contextlib
 import re
 from pathlib import Path
 
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.reading import decode_text
 
 _SIZE_HINT = "Use a smaller part of it."
-
-#: The magic numbers of common binary formats, with a description and advice for each.
-_BINARY_FORMATS = {
-    b"PK\x03\x04": "a spreadsheet or an archive, not a text file. Open it and save it as CSV",
-    b"\xd0\xcf\x11\xe0": "an Excel file, not a text file. Open it and save it as CSV",
-    b"\x1f\x8b": "compressed. Unpack it first, for example with gunzip",
-    b"%PDF": "a PDF, not a text file. Copy and paste its text instead",
-}
-_BYTE_ORDER_MARKS = {
-    codecs.BOM_UTF8: "utf-8",
-    codecs.BOM_UTF32_LE: "utf-32-le",  # must come first, because the UTF-16LE mark is its prefix
-    codecs.BOM_UTF16_LE: "utf-16-le",
-    codecs.BOM_UTF16_BE: "utf-16-be",
-}
-WINDOWS_1252 = "cp1252"
+#: Matches what the error handler "surrogateescape" leaves for a byte that it could not decode.
+UNDECODED = re.compile(r"[\udc80-\udcff]")
 
 
-def decode_text(content: bytes, name: str) -> tuple[str, str]:
-    """Return a file's text, without byte-order marks, and the detected encoding.
+def encoding_error(name: str) -> LabkitError:
+    """Build the error for a file, or a part of one, that could not be decoded."""
+    return LabkitError(
+        f"{name} is not UTF-8 or UTF-16 text. Save the file as UTF-8 (in Excel: CSV UTF-8)."
+    )
+
+
+def file_text(content: bytes, name: str, errors: str = "strict") -> str:
+    """Return a file's text without byte order marks, of which joined files have several.
 
     Raises:
-        LabkitError: the file is binary or has an unsupported encoding.
+        LabkitError: the file is not text, or has bytes that the handler `errors` does not take.
     """
-    for magic, description in _BINARY_FORMATS.items():
-        if content.startswith(magic):
-            raise LabkitError(f"{name} is {description}.")
-    encoding = next(
-        (codec for mark, codec in _BYTE_ORDER_MARKS.items() if content.startswith(mark)), ""
-    )
-    start = content[:1_000]
-    if not encoding and start.count(0) > len(start) // 8:
-        # Latin letters and digits in UTF-16: every second byte is 0. A stray 0 is no sign of that.
-        encoding = "utf-16-be" if content[:1] == b"\x00" else "utf-16-le"
-    for candidate in (encoding,) if encoding else ("utf-8", WINDOWS_1252):
-        with contextlib.suppress(UnicodeDecodeError):
-            text = content.decode(candidate)
-            if "\x00" not in text:
-                return text.replace("\ufeff", ""), candidate
-    if encoding in ("", "utf-8") and 0 in content:
-        line = content.count(b"\n", 0, content.index(0)) + 1
-        raise LabkitError(
-            f"{name} cannot be decoded: line {line} contains a NUL byte, so the file is damaged or "
-            "is not UTF-8 text. Remove that line, or save the data again as UTF-8 text or CSV."
-        )
-    raise LabkitError(
-        f"{name} cannot be decoded: it is not UTF-8 text or in another supported "
-        "encoding. Save it as UTF-8 text or CSV."
-    )
+    try:
+        text = decode_text(content, errors)
+    except UnicodeDecodeError:
+        raise encoding_error(name) from None
+    if "\0" in text:  # as in a workbook, an archive, or a log that a crash has damaged
+        line = text.count("\n", 0, text.index("\0")) + 1
+        raise encoding_error(f"Line {line:,} of {name}")
+    return text.replace("\ufeff", "")
 
 
-def read_text(path: Path, max_bytes: int, advice: str = _SIZE_HINT) -> tuple[str, str]:
-    """Return a file's text and its encoding. A leading `~` in the path is expanded.
+def read_text(path: Path, max_bytes: int, advice: str = _SIZE_HINT, errors: str = "strict") -> str:
+    """Return a file's text, as `file_text` does. A leading `~` in the path is expanded.
 
     Raises:
         LabkitError: the file is unreadable, larger than `max_bytes`, or not text.
@@ -78,7 +50,7 @@ def read_text(path: Path, max_bytes: int, advice: str = _SIZE_HINT) -> tuple[str
         hint = "" if path.is_absolute() else f" The current directory is {Path.cwd()}."
         raise LabkitError(f"{path} cannot be read: {reason(error)}.{hint}") from None
     check_size(len(content), max_bytes, path.name, advice)
-    return decode_text(content, path.name)
+    return file_text(content, path.name, errors)
 
 
 def check_size(size: int, max_bytes: int, name: str, advice: str = _SIZE_HINT) -> None:
@@ -93,19 +65,8 @@ def reason(error: Exception) -> str:
 
 
 def replace_surrogates(text: str) -> str:
-    """Replace surrogate code points so that the text can be encoded as UTF-8.
+    """Replace surrogates with question marks, so that the text can be printed and saved.
 
-    Input contains surrogates when the terminal's encoding differs from the one that Python expects.
-    Their bytes are decoded as Windows-1252, and anything left becomes a question mark.
+    They stand for bytes that could not be decoded, in a file or from a misconfigured terminal.
     """
-    if not re.search("[\ud800-\udfff]", text):
-        return text
-    return re.sub("[\ud800-\udfff]+", _repair_surrogates, text)
-
-
-def _repair_surrogates(match: re.Match[str]) -> str:
-    with contextlib.suppress(UnicodeError):  # a UTF-16 surrogate pair, as JavaScript sends it
-        return match[0].encode("utf-16-le", "surrogatepass").decode("utf-16-le")
-    with contextlib.suppress(UnicodeError):
-        return match[0].encode("utf-8", "surrogateescape").decode(WINDOWS_1252)
-    return "?" * len(match[0])
+    return text.encode("utf-8", "replace").decode()

@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
+from lockcourse.ttl.files.text import UNDECODED
+
 #: The accepted values of `unit=`, with their lengths in milliseconds.
 UNITS = {
     "us": 0.001,
@@ -91,6 +93,13 @@ _SUMMARY_WORDS = _words("""avg average mean mittel mittelwert durchschnitt moyen
     media média max maximum stddev""")
 #: Words that name the count column of a frequency table.
 COUNT_WORDS = _words("count counts anzahl calls hits frequency häufigkeit fréquence frecuencia n")
+#: Known words by their spelling with "?" for each letter outside ASCII, such as b"dur?e".
+_BY_ASCII_SPELLING = {
+    word.encode("ascii", "replace"): word
+    for word in sorted({*_UNIT_OF, *_DURATION_WORDS, *_NON_DURATION_WORDS, *COUNT_WORDS})
+    if re.search("[a-z]", word)
+}
+_WORD = re.compile(rf"p\d+|(?:[^\W\d_]|{UNDECODED.pattern})+|%|#")
 _AMOUNT = re.compile(r"(?<![^\W_])\d[\d.,]*[ \u00a0]*[^\W\d_]+")
 _CLOCK_FORMATS = {
     "mmss": "mm:ss",
@@ -103,9 +112,18 @@ _CLOCK_FORMATS = {
 
 
 def split_words(name: str) -> list[str]:
-    """Split a name such as "durationMs", "duration_ms" or "Duration [ms]" into lowercase words."""
+    """Split a name such as "durationMs", "duration_ms" or "Duration [ms]" into lowercase words.
+
+    A byte that could not be decoded counts as a letter, or "µs" and "unités" would end in the word
+    "s". A known word is recognized in spite of it, so that no other column is selected instead.
+    """
     name = re.sub(r"(?<=[a-zäöüé\d])(?=[A-ZÄÖÜ])", " ", name.replace("μ", "µ"))
-    return re.findall(r"p\d+|[^\W\d_]+|%|#", name.casefold().replace("μ", "µ"))
+    return [
+        _BY_ASCII_SPELLING.get(word.encode("ascii", "replace"), word)
+        if UNDECODED.search(word)
+        else word
+        for word in _WORD.findall(name.casefold().replace("μ", "µ"))
+    ]
 
 
 def detect_unit(name: str) -> str | None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import json
 from typing import Any, NoReturn
 
@@ -10,15 +9,13 @@ from typing import Any, NoReturn
 MAX_JSON_DEPTH = 512
 
 
-def as_utf8(content: bytes) -> bytes:
-    """Remove a byte order mark, and convert from UTF-16, which PowerShell's `>` writes.
+def decode_text(content: bytes, errors: str = "strict") -> str:
+    """Decode UTF-8, or the UTF-16 that PowerShell's `>` writes, and drop the byte order mark.
 
     Raises:
-        UnicodeDecodeError: if what follows the mark of UTF-16 is not UTF-16.
+        UnicodeDecodeError: if the bytes are invalid, and the handler `errors` does not take them.
     """
-    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return content.decode("utf-16").encode()
-    return content.removeprefix(codecs.BOM_UTF8)
+    return content.decode(json.detect_encoding(content), errors)
 
 
 class TooDeep(ValueError):

@@ -20,7 +20,7 @@ from urllib.parse import quote, urlencode
 
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import shortened
-from locklab.engine.model.reading import TooDeep, as_utf8, parse_json
+from locklab.engine.model.reading import TooDeep, decode_text, parse_json
 from locklab.programs.web.nested_json import build_json
 
 METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")
@@ -248,7 +248,7 @@ def _split_item(item: str) -> tuple[str, str, str]:
             raise ValueError(
                 f"{value} exceeds the limit of {MAX_FILE_BYTES / 1e6:g} MB. Use a smaller example."
             )
-        content = as_utf8(data).decode()
+        content = decode_text(data)
     except (OSError, RuntimeError, UnicodeDecodeError):
         raise ValueError(
             f'"{item}" refers to the file {value}, which cannot be read as UTF-8 text. If the '

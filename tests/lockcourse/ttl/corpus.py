@@ -311,6 +311,8 @@ def _saved(rng: random.Random, lines: list[str]) -> tuple[str, bytes]:
     """The bytes, as editors and spreadsheets write them."""
     text = rng.choice(["\n", "\n", "\r\n"]).join(lines) + rng.choice(["\n", "", "\n\n"])
     how = rng.choice(["utf-8", "utf-8", "utf-8-sig", "utf-16", "cp1252"])
+    if how == "cp1252" and re.search("[µéóçã’\u00a0]", text):
+        how = "utf-8-sig"  # The durations or their header have these, and would be refused.
     try:
         return how, text.encode(how)
     except UnicodeEncodeError:

@@ -219,7 +219,7 @@ def test_an_uploaded_file_is_used_until_text_is_entered():
     chooser.set("text", "300 280 310 290 390")
     assert chooser.error == "" and chooser.choice.max_ms == 390
     chooser.upload("x.xls", b"\x00")
-    assert "x.xls cannot be decoded" in chooser.error
+    assert "x.xls is not UTF-8 or UTF-16 text" in chooser.error
 
 
 def test_an_unknown_field_is_named():

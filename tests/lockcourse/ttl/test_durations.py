@@ -59,6 +59,23 @@ def test_decimal_and_thousands_separators_are_resolved(text, decimal, first):
     assert read_durations(text, decimal=decimal).ordered[0] == pytest.approx(first)
 
 
+@pytest.mark.parametrize("separator", ".,")
+@pytest.mark.parametrize("layout", ["{}", "{} ms", "a;{}", 'a,"{}"'])
+@pytest.mark.parametrize("header", [[], ["took_ms"]])
+def test_the_separator_before_an_exponent_is_a_decimal_one(separator, layout, header):
+    values = [f"{ms:.3E}".replace(".", separator) for ms in (*FIVE, 514.4)]
+    lines = [*header, *values]
+    assert read_durations("\n".join(map(layout.format, lines))).ordered == (*FIVE, 514.4)
+
+
+def test_an_exponent_does_not_make_every_comma_a_decimal_one():
+    assert read_durations("2.8E+02,2.9E+02,300,305,3.1E+02").ordered == tuple(FIVE)
+    with pytest.raises(LabkitError, match="can be read in two ways"):
+        read_durations("5,144E+02\n1,300\n2,280")
+    with pytest.raises(LabkitError, match="is not a duration"):
+        read_durations("5.144E+02 280 290 300 305", decimal=",")
+
+
 def test_an_explicit_unit_is_applied():
     assert [*read_durations("0.3 0.28 0.31 0.29 0.305", unit="s").ordered] == FIVE
     assert read_durations([0.3, 0.28, 0.31, 0.29, 0.305], unit="s").ordered[0] == 280
@@ -133,10 +150,10 @@ def test_invalid_input_is_reported_with_its_location(source, settings, parts):
 @pytest.mark.parametrize(
     ("content", "part"),
     [
-        (b"PK\x03\x04\x00\x00", "a spreadsheet or an archive.*save it as CSV"),
-        (b"\x1f\x8b\x08\x00", "compressed. Unpack it first"),
-        (b"300\n\x81\x00\x03", "cannot be decoded: it is not UTF-8 text"),
-        (b"300\n310\n32\x000\n3300\n", "line 3 contains a NUL byte"),
+        (b"PK\x03\x04\x00\x00", "x.csv is not UTF-8 or UTF-16 text.*in Excel: CSV UTF-8"),
+        (b"\x1f\x8b\x08\x00", "x.csv is not UTF-8 or UTF-16 text"),
+        ("300\n310".encode("utf-16")[:-1], "x.csv is not UTF-8 or UTF-16 text"),
+        (b"300\n310\n32\x000\n3300\n", "Line 3 of x.csv is not UTF-8 or UTF-16 text"),
         (b"1" * 50_000_001, "exceeds the limit of 50 MB"),
     ],
 )

@@ -109,12 +109,22 @@ def test_includes_and_later_files_are_read_in_order(read, dialect, line):
         ("USE a; DROP TABLE t;\nUSE b; DROP TABLE t", r"several databases: a .*; b \(a, line 2\)"),
         ("USE a; CREATE TABLE t (n INT); DROP DATABASE a", "drops the database a"),
         pytest.param(gzip.compress(b"DO 1")[:-5], "damaged", id="truncated"),
+        pytest.param("DO 1".encode("utf-16")[:-1], "damaged", id="half a character"),
         ("PGDMP", "pg_restore"),
     ],
 )
 def test_unusable_input_is_rejected(read, data, message):
     with pytest.raises(LabkitError, match=message):
         read({"a": data})
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_a_file_is_decoded(read, encoding):
+    assert read({"a": "DO 1;\r\nDO 'Köln';".encode(encoding)}) == ("DO 1", "DO 'Köln'")
+
+
+def test_other_bytes_are_kept_for_the_encoding_that_the_file_declares(read):
+    assert read({"a": b"SET NAMES latin1; DO 'K\xf6ln'"})[-1] == "DO 'K\udcf6ln'"
 
 
 def test_the_size_limit_covers_all_files_after_decompression(read, monkeypatch):

@@ -174,6 +174,12 @@ def test_a_text_response_is_sent_as_plain_utf_8(name, encoding, tmp_path):
     assert load_stubs([f"PAY={tmp_path / name}"])["PAY"].body == '{"name": "Zoë"}'.encode()
 
 
+@pytest.mark.parametrize("body", [b"\x08\x00\x10\x01", b"\x00\x01\x02\x03", b"Zo\xeb"])
+def test_a_response_that_is_not_unicode_text_is_sent_unchanged(body, tmp_path):
+    (tmp_path / "reply").write_bytes(body)
+    assert load_stubs([f"PAY={tmp_path / 'reply'}"])["PAY"].body == body
+
+
 @pytest.mark.parametrize("name", ["reply.bin", "reply.xml"])
 def test_other_responses_are_sent_unchanged(name, tmp_path):
     (tmp_path / name).write_text("<a/>", "utf-16")
