@@ -142,11 +142,12 @@ def test_a_bad_file_is_explained_and_changes_nothing(start, tmp_path):
         (b"", "It is empty."),
         ("\ufeff\r\n", "It is empty."),
         ("# Decision record", "It is not JSON."),
-        (b"\x89PNG\r\n\x1a\n\0", "It is not JSON."),
+        (b"\x89PNG\r\n\x1a\n\0", "It is not UTF-8 or UTF-16 text."),
         (file[:70], "It is cut off."),
         (file[:-2], "It is cut off."),
         (file.replace('"1",', '"1",,'), "Its JSON is damaged"),
-        (file.encode("cp1252"), "neither UTF-8 nor UTF-16"),
+        (file.encode("cp1252"), "It is not UTF-8 or UTF-16 text. Save it as UTF-8."),
+        (file.encode().partition(b"\xb6")[0], "It is cut off."),  # inside the ö
         (json.dumps(record), "It is a decision record."),
         ("null", "not an export of this site"),
         (backup(good, version=2), "It has format version 2"),
@@ -164,14 +165,13 @@ def test_a_bad_file_is_explained_and_changes_nothing(start, tmp_path):
         assert stored(page) == {QUIZ: "1"}
 
 
-def test_a_file_can_have_any_unicode_encoding(start):
-    page = start({})
-    for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
-        for mark in ("", "\ufeff"):
-            key = f"{CELL}-{encoding}-{len(mark)}"
-            text = mark + backup({key: {"text": MARKUP}}).replace("\n", "\r\n")
-            assert import_(page, text.encode(encoding)) == "Added 1 edited cell."
-            assert stored(page)[key] == {"text": MARKUP}
+def test_a_file_can_be_utf_8_or_utf_16_and_contain_a_replacement_character(start):
+    page, draft = start({}), {"text": f"{MARKUP} Größe \ufffd"}
+    for encoding in ("utf-8", "utf-8-sig", "utf-16-le", "utf-16-be"):
+        key, mark = f"{CELL}-{encoding}", "\ufeff" * ("16" in encoding)
+        text = mark + backup({key: draft}).replace("\n", "\r\n")
+        assert import_(page, text.encode(encoding)) == "Added 1 edited cell."
+        assert stored(page)[key] == draft
 
 
 def test_with_full_storage_an_import_changes_nothing_and_an_export_has_unsaved_work(start):

@@ -45,7 +45,7 @@
     const buffer = await file.arrayBuffer().catch(() => {
       throw new Error("The browser cannot read it.");
     });
-    const content = parse(new Uint8Array(buffer));
+    const content = parse(decode(new Uint8Array(buffer)).trim());
     if (content?.format !== FORMAT) {
       if (isObject(content?.answers)) throw new Error('It is a decision record. Open it in the checklist, with "Open a saved record".');
       throw new Error("It is JSON, but not an export of this site. Look for a file whose name starts with lock-lab-saved-work.");
@@ -63,31 +63,28 @@
     return entries;
   }
 
-  function parse(bytes) {
-    const encoding = encodingOf(bytes);
-    const text = new TextDecoder(encoding).decode(bytes).trim();
-    if (!text) throw new Error("It is empty.");
-    let content;
+  /* TextDecoder must be told which encoding a byte order mark stands for. FileReader need not, but it turns invalid
+     bytes into U+FFFD, which saved work may also really contain. */
+  function decode(bytes) {
+    const encoding = { 0xff: "utf-16le", 0xfe: "utf-16be" }[bytes[0]] ?? "utf-8";
     try {
-      content = JSON.parse(text);
+      // With `stream`, a file that ends inside a character is reported as cut off.
+      return new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream: true });
+    } catch {
+      throw new Error("It is not UTF-8 or UTF-16 text. Save it as UTF-8.");
+    }
+  }
+
+  function parse(text) {
+    if (!text) throw new Error("It is empty.");
+    try {
+      return JSON.parse(text);
     } catch ({ message }) {
       if (!text.startsWith("{")) throw new Error("It is not JSON. Look for a file whose name starts with lock-lab-saved-work.");
       const lastLine = text.slice(text.lastIndexOf("\n") + 1);
       const isClosed = /^(}|{.*})$/.test(lastLine); // an indented brace closes only an entry
       throw new Error(isClosed ? `Its JSON is damaged (${message}).` : "It is cut off. Copy or export it again.");
     }
-    try {
-      new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    } catch {
-      throw new Error("It has characters that are neither UTF-8 nor UTF-16. Save it as UTF-8.");
-    }
-    return content;
-  }
-
-  /* JSON starts with an ASCII character, so UTF-16 starts with either a byte order mark or a zero in one half. */
-  function encodingOf([first, second]) {
-    if ((first === 0xff && second === 0xfe) || second === 0) return "utf-16le";
-    return (first === 0xfe && second === 0xff) || first === 0 ? "utf-16be" : "utf-8";
   }
 
   function problemWith(key, value) {

@@ -30,15 +30,14 @@ export function writeRecord({ answers, typed, history }) {
   };
 }
 
-// Detects UTF-16, UTF-8 and Windows-1252, as ttl/files/text.py does.
+// TextDecoder must be told which encoding a byte order mark stands for. FileReader need not, but it
+// turns invalid bytes into U+FFFD, which a record may also really contain.
 export function decodeText(buffer) {
-  const [first, second] = new Uint8Array(buffer);
-  if (first === 0xff || second === 0) return new TextDecoder("utf-16le").decode(buffer);
-  if (first === 0xfe || first === 0) return new TextDecoder("utf-16be").decode(buffer);
+  const encoding = { 0xff: "utf-16le", 0xfe: "utf-16be" }[new Uint8Array(buffer)[0]] ?? "utf-8";
   try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(buffer);
+    return new TextDecoder(encoding, { fatal: true }).decode(buffer);
   } catch {
-    return new TextDecoder("windows-1252").decode(buffer);
+    throw new Error("It is not UTF-8 or UTF-16 text. Save it as UTF-8");
   }
 }
 
