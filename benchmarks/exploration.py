@@ -221,7 +221,8 @@ def explore_with_model(workers: str, pauses: int) -> dict[str, int]:
 
 def stress(workers: str, worker) -> dict[str, int]:
     """Race the workers repeatedly; report the first run that lost an update, or 0 if none did."""
-    from locklab.servers import race, running
+    from locklab.servers import running
+    from tests.locklab.servers.stress import race
 
     end = time.monotonic() + STRESS_S
     with running() as server, server.client() as client:

@@ -12,10 +12,9 @@ The catalogue:
     symptoms   loads each case's search phrases from symptoms.toml
 
 Reports and reference tables:
-    scorecard  checks a lock against several cases
     audit      the audit of Python lock libraries that `locklab audit` prints
     ladder     workers for testing `locklab.locks` against real servers
-    redis_py   pitfalls of redis-py's lock
+    redis_py   a worker that uses redis-py's lock
     snippets   the code review quiz
     rounds     loads its practice rounds from rounds.toml
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Danger
-from locklab.engine.report import HOLDS, Exploration
+from locklab.engine.report import Exploration
 from locklab.engine.runtime.handles import Lab, Me
 
 Workers = Callable[[Me], Any] | Mapping[str, Callable[[Me], Any]]
@@ -76,10 +76,6 @@ class Case:
             faults=self.faults,
             **limits,
         )
-
-    def holds_for(self, worker: Workers) -> bool:
-        """Whether the verdict for `worker` is "holds", as opposed to violated or undecided."""
-        return self.explore(worker).verdict == HOLDS
 
     def __str__(self) -> str:
         return f"{self.name} ({self.fault}): {self.text}"

@@ -146,27 +146,6 @@ def load(arrivals_per_s: float, hold_ms: float) -> float:
     return arrivals_per_s * hold_ms / 1_000
 
 
-def mean_wait_ms(arrivals_per_s: float, hold_ms: float, spread: float = 1.0) -> float | None:
-    """Return the mean wait in an M/G/1 queue, or None if the queue grows without bound.
-
-    Args:
-        hold_ms: the mean hold time.
-        spread: its coefficient of variation: 0 for constant, 1 for exponential hold times.
-    """
-    utilization = load(arrivals_per_s, hold_ms)
-    return (
-        None
-        if utilization >= 1
-        else utilization * hold_ms * (1 + spread**2) / (2 * (1 - utilization))
-    )
-
-
-def refused_share(arrivals_per_s: float, hold_ms: float) -> float:
-    """Return the fraction of fail-fast requests that find the lock busy (Erlang B)."""
-    utilization = load(arrivals_per_s, hold_ms)
-    return utilization / (1 + utilization)
-
-
 # -- settings and results -------------------------------------------------------------------------
 
 OTHER_WORK_MS = 50  # duration of a request that needs no lock
@@ -269,8 +248,6 @@ class Contention:
     Attributes:
         arrivals, done, gave_up: requests for the lock that arrived, completed and gave up.
         expired_leases: requests that outlived their lease.
-        held_ms: the mean duration of the critical section.
-        done_per_s: throughput while requests were arriving.
         attempts: attempts to acquire the lock.
         waits, other_waits: waiting times of completed requests, with and without the lock.
         busy: samples of (working, waiting) worker counts at regular intervals.
@@ -280,8 +257,6 @@ class Contention:
     arrivals: int
     done: int
     expired_leases: int
-    held_ms: float
-    done_per_s: float
     attempts: int
     waits: Waits
     other_waits: Waits
@@ -356,8 +331,6 @@ def _run(setting: Setting) -> Contention:
         len(locking),
         len(done),
         sum(job.lease_expired for job in done),
-        sum(job.work_ms for job in done) / max(1, len(done)),
-        sum(job.finished_ms <= end_ms for job in done) / setting.seconds,
         sum(job.attempts for job in locking),
         Waits.of(done),
         Waits.of([job for job in jobs if not job.needs_lock]),

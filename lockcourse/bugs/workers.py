@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from locklab.engine.explore import explore
-from locklab.engine.runtime.handles import Lab, Me
+from locklab.engine.runtime.handles import Me
 from locklab.locks import (
     COMPARE_AND_DELETE,
     Acquired,
@@ -132,36 +131,3 @@ def storage_writer(row: str) -> Worker:
         return "done" if accepted else "refused"
 
     return hold
-
-
-# -- the bank account example ---------------------------------------------------------------------
-#
-# These functions expect a worker to return a true value if, and only if, it withdrew money.
-
-START, WITHDRAWAL = 100, 30
-
-
-def account(lab: Lab) -> None:
-    """Set up an account with a balance of 100."""
-    lab.redis.set("balance", START)
-
-
-def money_is_right(lab: Lab) -> str | None:
-    """The final balance is 100, minus 30 for each successful withdrawal."""
-    withdrawals = sum(bool(result) for result in lab.returned.values())
-    expected, balance = START - WITHDRAWAL * withdrawals, int(str(lab.redis.get("balance")))
-    if balance == expected:
-        return None
-    noun, each = ("worker", "") if withdrawals == 1 else ("workers", " each")
-    return (
-        f"{withdrawals} {noun} took {WITHDRAWAL}{each}, and {balance} is left instead of {expected}"
-    )
-
-
-def possible_balances(worker: Any) -> str:
-    """List the possible final balances in schedules without pauses, as in "40 or 70"."""
-    balances: set[str] = set()
-    explore(
-        worker, check=lambda lab: balances.add(lab.redis.get("balance")), setup=account, pauses=0
-    )
-    return " or ".join(sorted(balances))

@@ -80,18 +80,6 @@ def _php_customer(php: PhpAnswer) -> _Customer:
     return lambda *, delay_s=0: php.function("buy", REDIS)("customer", delay_s=delay_s)
 
 
-def grade_python_or_php(answer: Worker | str, grade: Callable[[Worker], Mark]) -> Mark:
-    """Call `grade` with the answer, after turning a PHP script into a worker."""
-    if is_php(answer):
-        return grade_php(answer, lambda php: grade(php.script()))
-    return grade(answer) if callable(answer) else _NOT_AN_ANSWER
-
-
-def an_hour_apart(worker: Worker) -> dict[str, Worker]:
-    """Start A now and B an hour later, when any reasonable lease has expired."""
-    return {"A": worker, "B": python_function(worker)(delay_s=3600)}
-
-
 def _scenario(message: str, *, stock: int, min_orders: int = 0, **bounds: Any) -> Criterion:
     def setup(lab: Lab) -> None:
         lab.redis.set("stock", stock)

@@ -29,7 +29,7 @@ def select(
 
     Args:
         arguments: what the cell passes. If that is a path instead of functions, it is graded.
-        language: None in the cells of earlier editions, which grade what they pass.
+        language: None if the cell passes none. Then its arguments are graded.
     """
     if language is None:
         return Selection(arguments)

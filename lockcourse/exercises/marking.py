@@ -11,9 +11,14 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from lockcourse.bugs.scorecard import LIMITS
 from lockcourse.exercises import code_errors, mark_html, source_lines
-from lockcourse.search_limits import OUT_OF_TIME, limited, ran_out_of_time, why_undecided
+from lockcourse.search_limits import (
+    OUT_OF_TIME,
+    SECONDS_MAX,
+    limited,
+    ran_out_of_time,
+    why_undecided,
+)
 from locklab.drawing.embedding import picture
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Invariant
@@ -26,15 +31,16 @@ from locklab.engine.model.trace import Trace
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.program import Program
-from locklab.engine.replay import replay, simulate
+from locklab.engine.replay import simulate
 from locklab.engine.report import HOLDS, Exploration
 from locklab.engine.result_html import FAILED, INCONCLUSIVE, PASSED, Status, aside, result_html
 from locklab.engine.runtime import interrupts
-from locklab.engine.runtime.handles import Lab
 from locklab.stores.sql_commands import verb_of
 
 #: SQLite's error while another connection is writing. It does not indicate a bug in the answer.
 BUSY = "database is locked"
+#: Search limits, ample for a worker that acquires a lock once.
+LIMITS: dict[str, Any] = {"moves_max": 60, "seconds_max": SECONDS_MAX}
 #: Hints for an undecided search, by reason.
 _UNDECIDED_HINTS = {
     Reason.NO_DATA_CHANGED: "Your function does not change any data.",
@@ -209,13 +215,11 @@ class Criterion:
     Attributes:
         feedback: the feedback if it is not met, shown before the failing schedule.
         bounds: the arguments for `explore`: check, setup, pauses, faults, workers.
-        requires_progress: whether a worker must complete the critical section in every schedule.
         unbounded_retry_feedback: replaces the default advice to limit the retries.
     """
 
     feedback: str
     bounds: dict[str, Any]
-    requires_progress: bool = False
     unbounded_retry_feedback: str = ""
 
     def explore(self, worker: Any) -> Exploration:
@@ -252,14 +256,6 @@ class Criterion:
             if doubt and doubt.schedule is not None:
                 explanation = f"{self.feedback}\n{explanation}"
             return Mark(False, endless or hint or explanation)
-        worked = exploration.worked if exploration.sections else 0
-        if self.requires_progress and worked < exploration.schedules:
-            idle = exploration.schedules - worked
-            return Mark(
-                False,
-                f"{self.feedback}\nIn {idle:,} of {exploration.schedules:,} schedules "
-                "no worker completes the critical section.",
-            )
         return None
 
 
@@ -367,51 +363,6 @@ def mark_fix(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark:
     schedules = "the only possible schedule" if count == 1 else f"all {count:,} schedules"
     mark = Mark(True, f"{praise} The invariant holds in {schedules}.")
     return _with_evidence(mark, printing[0], worker, printing[1]) if printing else mark
-
-
-def with_command_count(mark: Mark, worker: Any, setup: Any, cheapest: str, others: str) -> Mark:
-    """Add to a solved mark how many commands the worker sends.
-
-    Args:
-        cheapest: the sentence for a single command.
-        others: the sentence for several, with `{price}` for their number.
-    """
-    if not mark.solved:
-        return mark
-    price = len(simulate(worker, workers="A", setup=setup).steps)
-    remark = cheapest if price == 1 else others.format(price=price)
-    return replace(mark, sentence=f"{mark.sentence} {remark}")
-
-
-def without_faults(error: LabkitError) -> str:
-    """Return a schedule error without its list of failures that could be injected."""
-    return re.sub(r" \(or inject a failure: [^)]*\)", "", str(error))
-
-
-def mark_schedule(
-    schedule: str, *, worker: Callable[[Any], Any], shortest: str, **bounds: Any
-) -> Mark:
-    """Grade a schedule that should violate an invariant, and compare it with the shortest one."""
-    try:
-        trace = replay(worker, schedule, partial=True, **bounds)
-    except LabkitError as error:
-        return Mark(False, without_faults(error))
-    if trace.broken is None:
-        finished = "" if trace.about_to else " All workers have finished."
-        name = f" ({trace.rule})" if trace.rule else ""
-        return Mark(False, f'After "{schedule}" the invariant still holds{name}.{finished}', trace)
-    length, best = len(trace.schedule), len(shortest.split())
-    compared = "none is shorter" if length == best else f"the shortest has {best}"
-    return Mark(
-        True,
-        f"You found a violation: {trace.broken}. Your schedule has {length} steps, and {compared}.",
-        trace,
-    )
-
-
-def some_worker_finishes(lab: Lab) -> str | None:
-    """At least one worker completes its work."""
-    return None if "done" in lab.returned.values() else 'no worker returned "done"'
 
 
 def _track_open_transactions(

@@ -17,13 +17,6 @@ def _customer(lab: Lab) -> None:
     )
 
 
-def _deduct(me: Me) -> bool:
-    db, fence = me.shared.db, me.redis.incr("fence:credit")
-    credit = db.execute("SELECT credit FROM customers WHERE id = 1").value
-    write = "UPDATE customers SET credit = ?, fence = ? WHERE id = 1 AND fence < ?"
-    return bool(db.execute(write, credit - 30, fence, fence).rowcount)
-
-
 def _claim_and_deduct(me: Me) -> bool:
     db, fence = me.shared.db, me.redis.incr("fence:credit")
     claim = "UPDATE customers SET fence = ? WHERE id = 1 AND fence < ?"
@@ -69,29 +62,5 @@ QUESTIONS = {
             ),
         ],
         lambda: _accepted_writers(_claim_and_deduct, "A A f B B A A"),
-    ),
-    "04-checkout": Question(
-        "A gets token 1, reads 100 and loses its lease. B gets token 2 and also reads 100. "
-        "Now A writes, and then B writes. Which writes does the database accept?",
-        [
-            Choice(
-                "AB",
-                "Both writes",
-                "The tokens arrive in increasing order, so each is higher than the one in the "
-                "row. Both workers write 70.",
-            ),
-            Choice(
-                "A",
-                "Only A's write",
-                "A's write sets fence to 1. B's condition is fence < 2, which is still true.",
-            ),
-            Choice(
-                "B",
-                "Only B's write",
-                "The database has not seen token 2 yet, because B has only read the row. "
-                "It has no reason to reject token 1.",
-            ),
-        ],
-        lambda: _accepted_writers(_deduct, "A A B B A B"),
     ),
 }

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from lockcourse.questions import Choice, Question
 from locklab.engine.replay import replay
 from locklab.engine.runtime.handles import Lab, Me
@@ -17,36 +15,6 @@ def _setup(lab: Lab) -> None:
         "CREATE TABLE invoices (id INT PRIMARY KEY, customer_id INT, due INT)",
         "INSERT INTO invoices VALUES (41, 1, 60)",
     )
-
-
-def _pay_later(me: Me) -> bool:
-    db = me.shared.db
-    db.execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
-    debt: int = db.execute("SELECT SUM(due) FROM invoices WHERE customer_id = 1").value
-    allowed = debt + 30 <= 100
-    if allowed:
-        db.execute("INSERT INTO invoices VALUES (?, 1, 30)", {"A": 42, "B": 43}[me.name])
-    db.execute("COMMIT")
-    return allowed
-
-
-def _check_out(me: Me) -> bool:
-    db = me.shared.db
-    db.execute("BEGIN")
-    for product in {"A": [1, 2], "B": [2, 1]}[me.name]:
-        db.execute("UPDATE products SET stock = stock - 1 WHERE id = ?", product)
-    db.execute("COMMIT")
-    return True
-
-
-def _successes(worker: Callable[[Me], bool], schedule: str) -> int:
-    counts: list[int] = []
-
-    def record(lab: Lab) -> None:
-        counts.append(sum(lab.returned.values()))
-
-    replay(worker, schedule, setup=_setup, check=record)
-    return counts[-1]
 
 
 def _write_after_a_stale_read() -> str:
@@ -92,46 +60,5 @@ QUESTIONS = {
             ),
         ],
         _write_after_a_stale_read,
-    ),
-    "05b-pay-later": Question(
-        "On PostgreSQL at REPEATABLE READ, both workers read a debt of 60 and insert an "
-        "invoice. How many of them commit?",
-        [
-            Choice(2, "Both", "They write different rows, so this level sees no conflict."),
-            Choice(
-                1,
-                "One; the other gets a serialization failure",
-                "At this level, that error needs a row that both transactions want to change. "
-                "Here, each inserts a row of its own.",
-            ),
-            Choice(
-                0,
-                "Neither; they block each other",
-                "The reads lock nothing and the new rows have different IDs, so neither waits.",
-            ),
-        ],
-        lambda: _successes(_pay_later, "A A B B A A B B"),
-    ),
-    "05b-two-carts": Question(
-        "A has updated product 1, and B has updated product 2. Each now updates the other "
-        "product. What happens?",
-        [
-            Choice(
-                2,
-                "Both finish after a short wait",
-                "A row stays locked until its transaction ends, and neither can reach COMMIT.",
-            ),
-            Choice(
-                1,
-                "One gets an error, and the other finishes",
-                "The database detects that they wait for each other, and aborts one of them.",
-            ),
-            Choice(
-                0,
-                "Both wait forever",
-                "They would, but the database tracks who waits for whom and breaks the cycle.",
-            ),
-        ],
-        lambda: _successes(_check_out, "A A B B A B A"),
     ),
 }

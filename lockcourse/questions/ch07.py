@@ -5,7 +5,6 @@ from __future__ import annotations
 from lockcourse.questions import Choice, Question
 from locklab.engine.explore import explore
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import ServiceTimeout, service
 
 
@@ -17,18 +16,6 @@ def _charged_at_most_once(lab: Lab) -> str | None:
     return "the card was charged twice" if len(lab.shared.provider.done()) > 1 else None
 
 
-def _charge_under_lock(me: Me) -> None:
-    token = me.token()
-    if not me.redis.set("lock:order:42", token, nx=True, ex=10):
-        return
-    try:
-        me.shared.provider.send("charge 30")
-    except ServiceTimeout:
-        me.shared.provider.send("charge 30")
-    finally:
-        me.redis.eval(COMPARE_AND_DELETE, 1, "lock:order:42", token)
-
-
 def _charge_with_lookup(me: Me) -> None:
     try:
         me.shared.provider.send("charge 30", key="order-42")
@@ -37,11 +24,10 @@ def _charge_with_lookup(me: Me) -> None:
             me.shared.provider.send("charge 30", key="order-42")
 
 
-def _cause_of_double_charge(*, lookup: bool) -> str:
-    worker = _charge_with_lookup if lookup else _charge_under_lock
+def _cause_of_double_charge() -> str:
     for cause, faults, pauses in (("expiry", "", 1), ("reply", "?", 0), ("delay", "~^", 0)):
         result = explore(
-            worker,
+            _charge_with_lookup,
             workers="A",
             setup=_provider,
             check=_charged_at_most_once,
@@ -54,30 +40,6 @@ def _cause_of_double_charge(*, lookup: bool) -> str:
 
 
 QUESTIONS = {
-    "07-lock": Question(
-        "Only worker A is running, and it holds the lock. Can the card be charged twice?",
-        [
-            Choice(
-                "reply",
-                "Yes, even if the lock works perfectly",
-                "If only the reply was lost, the retry is a second charge. "
-                "The lock does not limit what its own holder sends.",
-            ),
-            Choice(
-                "expiry",
-                "Only if the lease expires",
-                "An expired lease lets another worker in, but this bug needs no other "
-                "worker. A sends both charges itself.",
-            ),
-            Choice(
-                "none",
-                "No, because A retries only after a timeout",
-                "A timeout means that no reply arrived. "
-                "The provider may still have charged the card.",
-            ),
-        ],
-        lambda: _cause_of_double_charge(lookup=False),
-    ),
     "07-lookup": Question(
         "A retries only if the provider reports no charge. Can the card still be charged twice?",
         [
@@ -99,6 +61,6 @@ QUESTIONS = {
                 "It cannot report a request that is still on its way.",
             ),
         ],
-        lambda: _cause_of_double_charge(lookup=True),
+        _cause_of_double_charge,
     ),
 }

@@ -138,9 +138,3 @@ def _try_preview(path: Path, preview: Callable[[], tuple[str, str]]) -> bool:
 
 def _write(path: Path, text: str) -> None:
     path.write_text(text, "utf-8", newline="\n")
-
-
-if __name__ == "__main__":  # supports the old command `python -m labkit.site`
-    from lockcourse.site import build_site  # child processes need an importable module name
-
-    sys.exit(build_site.main(*sys.argv[1:]))

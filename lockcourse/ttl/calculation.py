@@ -12,7 +12,7 @@ The checklist in `lockcourse.checklist` shares the `ttl` formula and `CLOCK_ERRO
 from __future__ import annotations
 
 import math
-from bisect import bisect_left, bisect_right
+from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from importlib.resources import files
@@ -334,19 +334,6 @@ class TtlChoice:
     @property
     def max_ms(self) -> float:
         return float(self.durations.ordered[-1])
-
-    @property
-    def histogram(self) -> str:
-        """A text histogram of the durations."""
-        ordered = self.durations.ordered
-        lines: list[tuple[str, ...]] = [("from", "to", "runs", "")]
-        edges = [d * 10.0**p for p in range(-4, 9) for d in (1, 1.5, 2, 3, 5, 7)]
-        offsets = [bisect_left(ordered, edge) for edge in edges]
-        for low, high, first, last in zip(edges, edges[1:], offsets, offsets[1:], strict=False):
-            if last > first:
-                bar = "█" * math.ceil(40 * (last - first) / len(ordered))
-                lines.append((_format_ms(low), _format_ms(high), f"{last - first:,}", bar))
-        return "\n".join(table(lines))
 
     def __str__(self) -> str:
         changes = ["", "What a TTL cannot fix:", *_bullets(self.changes)]

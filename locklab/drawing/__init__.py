@@ -1,4 +1,4 @@
-"""Render traces as SVG timelines, diagrams and tables.
+"""Render traces as SVG timelines and diagrams.
 
 vocabulary   dimensions, colours and labels
 styles       how each class of element looks
@@ -18,7 +18,6 @@ timeline     the timeline renderer (timeline.js is its port to the browser)
 embedding    a timeline inside a notebook's report
 sequence     Mermaid sequence diagrams
 saving       export to SVG, HTML and Markdown files
-tables       tables of schedules, and source listings
 stepper/     the model and views for building a schedule interactively
 
 A picture shows only what is in its trace, and never conveys information by colour alone.

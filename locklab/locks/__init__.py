@@ -1,7 +1,7 @@
 """Redis lock implementations and helpers that can be copied into an application.
 
 ladder   a series of locks, from naive to fenced, re-exported by this package
-retries  backoff with jitter, queue partitioning and checks for lock keys
+retries  backoff with jitter
 metrics  Prometheus instrumentation for a lock
 
 So that they can be copied, these modules import nothing from the rest of Lock Lab.

@@ -1,4 +1,4 @@
-"""Handle lock contention: retry with backoff, partition jobs into queues, and test lock keys.
+"""Handle lock contention: retry with backoff.
 
 This module uses only the standard library and can be copied. Neither waiting nor failing fast
 deduplicates work. A later caller still runs after the first one has finished, so the work must be
@@ -10,8 +10,7 @@ from __future__ import annotations
 import math
 import random
 import time
-import zlib
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 
@@ -68,48 +67,3 @@ def _validate_backoff(budget_ms: float, base_ms: float, cap_ms: float) -> None:
 def _is_positive_finite(value: Any) -> bool:
     is_number = isinstance(value, int | float) and not isinstance(value, bool)
     return is_number and 0 < value < math.inf
-
-
-def queue_of(key: str, queues: int) -> int:
-    """Map a key to a stable, 0-based queue number.
-
-    With one worker per queue, jobs for the same key never run concurrently and need no lock. This
-    uses CRC-32 because Python's `hash` of a string differs between processes.
-    """
-    if not isinstance(queues, int) or queues < 1:
-        raise ValueError(f"queues={queues!r}: the number of queues must be an integer, 1 or more.")
-    return zlib.crc32(key.encode()) % queues
-
-
-def check_keys(
-    key_of: Callable[[Any], str],
-    *,
-    same: Iterable[tuple[Any, Any]] = (),
-    different: Iterable[Any] = (),
-) -> None:
-    """Test that a function maps each resource to exactly one lock key of its own.
-
-    Args:
-        key_of: returns the lock key for a resource.
-        same: pairs of identifiers that refer to the same resource.
-        different: identifiers of unrelated resources.
-
-    Raises:
-        ValueError: one resource has two keys, or two resources share a key.
-    """
-    for first, other in same:
-        if key_of(first) != key_of(other):
-            raise ValueError(
-                f"{first!r} and {other!r} are the same resource but have two keys, "
-                f"{key_of(first)!r} and {key_of(other)!r}, so two workers could enter the "
-                "critical section at once."
-            )
-    seen: dict[str, Any] = {}
-    for resource in different:
-        other = seen.setdefault(key_of(resource), resource)
-        if other != resource:
-            raise ValueError(
-                f"{other!r} and {resource!r} are different resources but have one key, "
-                f"{key_of(resource)!r}, so they would block each other. Join the parts of a key "
-                "with a separator that no part can contain."
-            )

@@ -7,12 +7,7 @@ differential    sends each command to the server and the simulation, and compare
 failover        injects failovers and outages
 real_resources  the SQL databases and other shared resources of a live run
 conformance     replays many programs on all available servers
-stress          runs workers as real threads, without a schedule
 real_run        runs workers as real processes, with real pauses, failovers and evictions
-lossy_proxy     a TCP proxy that drops one reply
-lock_loss       demonstrates losing a lock to a failover, a crash or eviction
-process_pause   demonstrates a stale write by pausing a process until its lease expires
-stale_writer    the program that process_pause runs
 lock_store      checks whether a server's configuration is suitable for locks
 """
 
@@ -26,11 +21,7 @@ if TYPE_CHECKING:
     from locklab.servers.differential import Disagreement
     from locklab.servers.launcher import available, running
     from locklab.servers.live_replay import replay_on
-    from locklab.servers.lock_loss import lose_by_crash, lose_by_eviction, lose_by_failover
-    from locklab.servers.lossy_proxy import drop_reply
-    from locklab.servers.process_pause import late_write
     from locklab.servers.server import Server
-    from locklab.servers.stress import race
     from locklab.stores.postgresql.server import databases
     from locklab.stores.server_process import ServerGone
 
@@ -42,12 +33,6 @@ _EXPORTS = {
     "ServerGone": "locklab.stores.server_process",
     "available": ".launcher",
     "databases": "locklab.stores.postgresql.server",
-    "late_write": ".process_pause",
-    "lose_by_crash": ".lock_loss",
-    "lose_by_eviction": ".lock_loss",
-    "lose_by_failover": ".lock_loss",
-    "drop_reply": ".lossy_proxy",
-    "race": ".stress",
     "replay_on": ".live_replay",
     "running": ".launcher",
     "verified_on": ".conformance",
@@ -60,12 +45,6 @@ __all__ = [
     "ServerGone",
     "available",
     "databases",
-    "late_write",
-    "lose_by_crash",
-    "lose_by_eviction",
-    "lose_by_failover",
-    "drop_reply",
-    "race",
     "replay_on",
     "running",
     "verified_on",

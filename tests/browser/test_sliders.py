@@ -15,7 +15,7 @@ from labkit import lease_sliders
 lease_sliders(ttl_ms=300, pause_ms=600, work_ms=200, workers=3)
 """
 CHOOSER = """
-from labkit import durations_chart, ttl_chooser
+from labkit import ttl_chooser
 chooser = ttl_chooser()
 chooser
 """

@@ -8,8 +8,6 @@ from tests.browser.helpers import complaints, notebook
 pytestmark = pytest.mark.browser
 CELLS = (
     "from labkit import merge_or_not\nmerge_or_not(answers=True)",
-    "from labkit import contention_sliders\n"
-    "contention_sliders(arrivals_per_s=8, hold_ms=50, budget_ms=2_000)",
     "from labkit import ttl_chooser\nttl_chooser()",
     "from lockcourse.bugs import named\nfrom labkit import be_the_scheduler\n"
     "be_the_scheduler(named('late-delete'), schedule='AAtBA')",
@@ -34,16 +32,6 @@ def answer_the_quiz(page):
     output.get_by_text("✓ Build the nightly report").wait_for()
 
 
-def move_the_contention(page):
-    """One arrival more a second, then as many as there can be."""
-    arrivals = page.locator(".widget-slider .noUi-handle").first
-    page.locator("p", has_text="Utilization: 40%.").wait_for()
-    arrivals.press("ArrowRight")
-    page.locator("p", has_text="Utilization: 45%.").wait_for()
-    arrivals.press("End")
-    page.locator("p", has_text="Utilization: 100%.").wait_for()
-
-
 def choose_a_ttl(page):
     """An answer from a list, and a number that can be read in two ways."""
     page.get_by_text("Use your own measurements").click()
@@ -66,7 +54,6 @@ def test_widgets_are_keyboard_operable_and_accessible(open_notebook, tmp_path):
     page = opened.page
     assert [cell["errors"] for cell in opened.cells()] == [[]] * len(CELLS)
     answer_the_quiz(page)
-    move_the_contention(page)
     choose_a_ttl(page)
     opened.screenshot("widgets")
     assert complaints(page, OUTPUTS) == []

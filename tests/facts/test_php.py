@@ -7,8 +7,9 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from locklab.servers import drop_reply, running
+from locklab.servers import running
 from tests.locklab.programs.test_page import blocks
+from tests.locklab.servers.lossy_proxy import drop_reply
 from tests.php_stacks import current_php
 
 pytestmark = [pytest.mark.server, pytest.mark.needs("current-php")]

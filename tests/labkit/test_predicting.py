@@ -2,7 +2,7 @@
 
 import pytest
 
-from labkit.predicting import Prediction, Predictions
+from labkit.predicting import Prediction
 from locklab.engine.model.errors import LabkitError
 
 
@@ -40,29 +40,6 @@ def test_an_answer_outside_the_choices_is_an_error():
 def test_a_question_needs_two_distinct_choices(choices):
     with pytest.raises(LabkitError, match="two or more different choices"):
         Prediction("How many?", choices, 1)
-
-
-def test_the_summary_uses_the_singular_for_one_prediction():
-    page, only = Predictions(), Prediction("One?", [1, 2], 1)
-    page.add(only)
-    assert repr(page) == "You have not answered the prediction yet."
-    only.choose("1")
-    assert repr(page) == "Of 1 prediction: 1 right, 0 wrong, 0 not answered."
-
-
-def test_the_summary_lists_wrong_predictions():
-    page = Predictions()
-    assert repr(page) == "No prediction has been asked yet."
-    first, second = Prediction("One?", [1, 2], 1), Prediction("Two?", [1, 2], 2)
-    page.add(first)
-    page.add(second)
-    page.add(first)  # the cell is run again
-    assert repr(page) == "You have not answered any of 2 predictions yet."
-    first.choose("1")
-    second.choose("1")
-    assert repr(page) == ("Of 2 predictions: 1 right, 1 wrong, 0 not answered.\n- Two? Answer: 2.")
-    page.add(Prediction("Two?", [1, 2], 2))  # adding it again resets the answer
-    assert (len(page.asked), len(page.answered), len(page.missed)) == (2, 1, 0)
 
 
 def test_a_wrong_choice_gets_its_own_explanation_and_that_of_the_answer():

@@ -20,6 +20,8 @@ from lockcourse.workbook.files import CHECKOUT, MODE_VARIABLE, chapter_number, o
 from tests.labkit.test_stepper_challenge import ATTACK, challenge
 from tests.saved.recordings import recorded
 
+REFUND = "UPDATE customers SET credit = credit + 20, fence = fence + 1 WHERE id = 1"
+
 NOTEBOOKS = {chapter_number(path): path for path in originals(CHECKOUT)}
 GRADER_CALL = re.compile(r"(?m)^exercises\.ch(\w+)\.(\w+)\(")
 CELL_NUMBERS = count()
@@ -143,9 +145,7 @@ def test_a_real_grader_and_the_report():
     exercises.ch04.safe_refund("UPDATE customers SET credit = 0")
     assert re.fullmatch(r"Lock Lab: 04 0/\d+ \(tried: safe-refund\)", repr(labkit.progress()))
     assert "from the checkout: <i>tried, not solved yet" in labkit.progress()._repr_html_()
-    exercises.ch04.safe_refund(
-        "UPDATE customers SET credit = credit + 20, fence = fence + 1 WHERE id = 1"
-    )
+    exercises.ch04.safe_refund(REFUND)
     exercises.ch04.safe_refund("UPDATE customers SET credit = 0")
     assert re.fullmatch(r"Lock Lab: 04 1/\d+", repr(labkit.progress()))
     assert "You have solved 1 of" in labkit.progress()._repr_html_()
@@ -154,14 +154,14 @@ def test_a_real_grader_and_the_report():
 def test_nothing_is_saved_or_shown_under_nbval(folder, monkeypatch):
     progress.save(folder, "restock", progress.SOLVED)
     monkeypatch.setenv(MODE_VARIABLE, "show")
-    assert exercises.ch00.three_for_two("A B A B C C").solved
+    assert exercises.ch04.safe_refund(REFUND).solved
     assert progress.load(folder) == {"restock": "solved"}
     assert "Here, nothing is saved." in repr(labkit.progress())
 
 
 def test_an_unusable_folder_breaks_nothing(folder, capsys):
     (folder / progress.FOLDER).touch()
-    assert exercises.ch00.three_for_two("A B A B C C").solved
+    assert exercises.ch04.safe_refund(REFUND).solved
     assert capsys.readouterr().err.count("Your progress was not saved") == 1
     assert "cannot be read" in repr(labkit.progress())
     screen = challenge(progress_id="beat-lease")

@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+from dataclasses import replace
 
 import pytest
 
@@ -177,7 +178,7 @@ def test_a_case_supplies_its_worker_invariant_and_bounds():
     case = named("late-delete")
     s = Screen(be_the_scheduler(case, case.counterexample))
     assert s.shows("took 5 steps, the fewest possible.")
-    s = Screen(be_the_scheduler(case, instead=case.fixed))
+    s = Screen(be_the_scheduler(replace(case, buggy=case.fixed)))
     s.click("Hint")
     assert s.shows("The invariant holds in every schedule (2 workers, 1 pause, no")
     s = Screen(be_the_scheduler(case, faults="!"))

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import labkit
-from labkit.predicting import predict, predictions
+from labkit.predicting import predict
 
 VIEW = "application/vnd.jupyter.widget-view+json"
 
@@ -39,7 +39,6 @@ def test_submitting_a_choice_shows_feedback(question):
     button.click()
     assert "✗ Not quite:</strong> Answer: 40." in verdict.value
     assert button.disabled and choices.disabled
-    assert "What is left of <100>? Answer: 40." in repr(predictions())
 
 
 def test_an_error_while_computing_the_answer_is_shown_in_the_widget():

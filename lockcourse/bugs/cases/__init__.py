@@ -12,7 +12,7 @@ acquiring        non-atomic acquisition, missing TTLs, shared tokens, ignored re
 attempts         nested calls, retries and releasing too early
 clocks           lease timing, clock jumps and clock skew
 database         unique indexes, conditional updates and optimistic locking
-enforcement      nine techniques for paying a voucher exactly once
+enforcement      a script that bypasses the application's lock
 errors           error handling that leaks a lock or masks an exception
 external_calls   timeouts and idempotency keys at an external service
 fencing          issuing and checking fencing tokens
@@ -30,7 +30,7 @@ renewal_threads  renewal from a background thread
 renewing         renewal without an owner check
 stuck            stuck locks and manual unlocking
 tasks            redis-py's lock in asyncio tasks
-tickets          shortening a critical section
+tickets          a claim that is reassigned during a slow payment
 timeouts         lock requests that time out
 transactions     races that a transaction does not prevent
 units            confused units and options

@@ -105,7 +105,6 @@ def setup_stock(lab: Lab) -> None:
 def nothing_oversold(lab: Lab) -> str | None:
     """The last item is sold at most once."""
     sold = sum(result == "sold" for result in lab.returned.values())
-    # Released notebooks match this message exactly.
     return None if sold <= 1 else f"{sold} items were sold, but only 1 was in stock"
 
 

@@ -327,7 +327,6 @@ def always(me: Me) -> bool:
 def ran_at_most_once(lab: Lab) -> str | None:
     """The job ran at most once in the period."""
     count = lab.shared.db.execute("SELECT count(*) FROM run").value
-    # Released notebooks match this message exactly.
     return None if count <= 1 else f"the job of one period ran {count} times"
 
 

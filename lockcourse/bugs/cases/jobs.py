@@ -253,14 +253,11 @@ def queued_requests(charge: Worker) -> dict[str, Worker]:
 
 
 #: Contention policies (fail fast, retry, queue). Each builds workers from a charge function.
-#: Released notebooks look the policies up by these names.
 POLICIES: Mapping[str, Callable[[Worker], Workers]] = {
     "go away": lambda charge: locked_request(charge, waits=False),
     "ask again": lambda charge: locked_request(charge, waits=True),
     "stand in line": queued_requests,
 }
-#: Charge functions without and with a unique key. Released notebooks look up these names too.
-CHARGES = {"no key": insert_always, "a key for each order": insert_once}
 
 
 def _duplicate_charge_case(name: str, policy: str, text: str, title: str) -> Case:

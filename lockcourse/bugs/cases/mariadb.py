@@ -6,9 +6,6 @@ Covers releasing a lock before COMMIT (F27) and reading from a snapshot that pre
 
 from __future__ import annotations
 
-from functools import partial
-from typing import Any
-
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.acquiring import balance_matches_withdrawals
 from lockcourse.bugs.cases.postgres import (
@@ -18,13 +15,12 @@ from lockcourse.bugs.cases.postgres import (
     read_modify_write,
     waited_for_lock,
 )
-from lockcourse.bugs.cases.transactions import locked_withdrawal, read_then_write_worker
+from lockcourse.bugs.cases.transactions import locked_withdrawal
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import lock_contended
 from lockcourse.bugs.workers import Worker
-from locklab.engine.explore import explore
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.stores import mariadb, postgres, sqlite
+from locklab.stores import mariadb
 
 
 def setup_accounts(lab: Lab) -> None:
@@ -49,28 +45,6 @@ def read_before_lock_worker(lock: str = "") -> Worker:
         return "done"
 
     return withdraw
-
-
-def count_lost_updates(worker: Worker) -> dict[str, str]:
-    """Count the schedules with a lost update, as "N of M" for each database and isolation level.
-
-    SQLite has no row locks, so it runs a BEGIN IMMEDIATE withdrawal instead of `worker`.
-    """
-    engines = {
-        "MariaDB, REPEATABLE READ (its default)": (mariadb, worker),
-        "MariaDB, READ COMMITTED": (partial(mariadb, isolation="READ COMMITTED"), worker),
-        "PostgreSQL, READ COMMITTED (its default)": (postgres, worker),
-        "SQLite, BEGIN IMMEDIATE": (sqlite, read_then_write_worker("BEGIN IMMEDIATE")),
-    }
-    counts = {}
-    for name, (engine, engine_worker) in engines.items():
-
-        def setup(lab: Lab, engine: Any = engine) -> None:
-            lab.shared.bank = engine(*ACCOUNTS)
-
-        result = explore(engine_worker, check=balance_matches_withdrawals, setup=setup, pauses=0)
-        counts[name] = f"{result.violating} of {result.schedules}"
-    return counts
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.

@@ -7,7 +7,6 @@ All tasks of an event loop run on one thread. A CPU-bound task therefore starves
 from __future__ import annotations
 
 import asyncio
-import threading
 from collections.abc import Callable
 from typing import Any
 
@@ -95,21 +94,6 @@ def two_tasks(*, one_object: bool, token: str | None = None) -> Worker:
         )
 
     return worker
-
-
-def two_threads(me: Me) -> None:
-    """Run two threads that share a lock object, and its token because of `thread_local=False`."""
-    lock = me.redis.lock(KEY, timeout=TTL_MS / 1000, blocking=False, thread_local=False)
-
-    def work_under_lock() -> None:
-        if lock.acquire():
-            me.redis.incr("work")
-            lock.release()
-
-    other = threading.Thread(target=work_under_lock)
-    other.start()
-    work_under_lock()
-    other.join()
 
 
 def _check_releasing_thread(

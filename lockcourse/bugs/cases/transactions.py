@@ -30,15 +30,12 @@ from locklab.locks import Acquired
 from locklab.stores import sqlite
 
 
-def execute_with_retry(
-    me: Me, sql: str, *values: Any, tries: int = 3, every_s: float = 0.01, on: str = "bank"
-) -> Any:
+def execute_with_retry(me: Me, sql: str, *values: Any, tries: int = 3) -> Any:
     """Execute a statement, retrying while the database is locked.
 
-    Makes up to `tries` attempts, `every_s` seconds apart, on the shared database named `on`, and
-    raises the last error if all of them fail.
+    Makes up to `tries` attempts, 10 ms apart, and raises the last error if all of them fail.
     """
-    store = getattr(me.shared, on)
+    store = me.shared.bank
     for retries_left in reversed(range(tries)):
         try:
             return store.execute(sql, *values)
@@ -46,23 +43,21 @@ def execute_with_retry(
             me.event("busy")
             if not retries_left:
                 raise
-            me.sleep(every_s)
+            me.sleep(0.01)
     raise AssertionError(f"tries={tries}")
 
 
-def with_transaction_retry(
-    work: Worker, begin: str = "BEGIN", *, tries: int = 3, on: str = "bank"
-) -> Worker:
-    """Wrap `work` in a transaction on the database named `on`, with up to `tries` attempts."""
+def with_transaction_retry(work: Worker, *, tries: int = 3) -> Worker:
+    """Wrap `work` in a transaction, with up to `tries` attempts."""
 
     def worker(me: Me) -> str:
         """Run the work in a transaction, and retry all of it after a conflict."""
-        store = getattr(me.shared, on)
+        store = me.shared.bank
         for _ in range(tries):
-            store.execute(begin)
+            store.execute("BEGIN")
             try:
                 result = work(me)
-                execute_with_retry(me, "COMMIT", on=on)
+                execute_with_retry(me, "COMMIT")
             except store.OperationalError:
                 store.execute("ROLLBACK")
                 me.event("again")
@@ -344,7 +339,6 @@ CASES = with_results(
         check=[no_worker_raises, balance_matches_withdrawals],
         danger=database_was_locked,
         mutants={
-            # Released notebooks look up this mutant by name.
             "the statement again, and not the transaction": read_then_write_worker(
                 "BEGIN", tries=3
             ),

@@ -11,15 +11,3 @@ listing        source listings with markers
 strip          the compact timeline
 panels         HTML for the widget and for its static form
 """
-
-from typing import TYPE_CHECKING
-
-from locklab.engine.model.lazy import lazy
-
-if TYPE_CHECKING:
-    from locklab.drawing.stepper.model import Stepper as Stepper
-
-_EXPORTS = {"Stepper": ".model"}
-
-__all__ = sorted(_EXPORTS)
-__getattr__ = lazy(__name__, _EXPORTS)

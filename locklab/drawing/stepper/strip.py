@@ -8,18 +8,12 @@ from locklab.drawing.columns import Phrase, fit_last_columns
 from locklab.drawing.sheet import Picture
 from locklab.drawing.story import Mark, Story
 from locklab.drawing.timeline import Timeline
-from locklab.drawing.vocabulary import LABEL_WIDTH, LOCK_KEYS
-from locklab.engine.model.trace import Trace
+from locklab.drawing.vocabulary import LABEL_WIDTH
 
 STEPS_MAX = 12
-STEPS_MIN = 8  # a released name; the layout does not use it
 _WIDTH, _LANES = 1080, 4
 _RIGHT_MARGIN = 36  # the label of a write may be wider than the last column
 _SCALE_MIN = 0.82  # below this, the captions are hard to read
-
-
-def strip(trace: Trace) -> Picture:
-    return strip_of(Story(trace, LOCK_KEYS))
 
 
 def strip_of(story: Story) -> Picture:

@@ -16,8 +16,9 @@ from lockcourse.bugs.cases import releasing
 from lockcourse.bugs.results import RESULTS_FILE, read_results
 from lockcourse.bugs.rules import lock_contended
 from lockcourse.bugs.workers import correct_worker, raw_lock_worker
-from locklab import LabkitError, mutual_exclusion, replay
 from lockcourse.command.commands import main
+from locklab import LabkitError, mutual_exclusion, replay
+from locklab.engine.report import HOLDS
 from tests.lockcourse.bugs.marks import marks_for
 from tests.project.source import ROOT
 
@@ -148,11 +149,10 @@ def test_a_custom_case_can_check_any_worker():
         mutants={},
         pauses=0,
     )
-    assert case.holds_for(correct_worker)
-    assert not case.holds_for(raw_lock_worker(nx=False))
-    assert not case.holds_for(
-        lambda me: me.redis.get("lock")
-    )  # The invariant holds only vacuously.
+    assert case.explore(correct_worker).verdict == HOLDS
+    assert case.explore(raw_lock_worker(nx=False)).verdict != HOLDS
+    # The invariant holds only vacuously.
+    assert case.explore(lambda me: me.redis.get("lock")).verdict != HOLDS
     assert str(case) == "no-nx (F01): SET without NX"
 
 

@@ -6,8 +6,8 @@ from heapq import heappop, heappush
 
 import pytest
 
-from labkit.contention import contend, mean_wait_ms, refused_share
-from lockcourse.bugs.contention import Job, Pool, Setting
+from labkit.contention import contend
+from lockcourse.bugs.contention import Job, Pool, Setting, load
 from lockcourse.checklist import decide
 from locklab import LabkitError, simulate
 from locklab.locks import Acquired, CompareAndDelete
@@ -24,6 +24,27 @@ JOBS = {
     "a rush": [(0, 130), (11, 20), (23, 45), (37, 60), (59, 8), (401, 30)],
     "longer than the lease": [(0, 350), (10, 90), (150, 40), (333, 250)],
 }
+
+
+def mean_wait_ms(arrivals_per_s: float, hold_ms: float, spread: float = 1.0) -> float | None:
+    """Return the mean wait in an M/G/1 queue, or None if the queue grows without bound.
+
+    Args:
+        hold_ms: the mean hold time.
+        spread: its coefficient of variation: 0 for constant, 1 for exponential hold times.
+    """
+    utilization = load(arrivals_per_s, hold_ms)
+    return (
+        None
+        if utilization >= 1
+        else utilization * hold_ms * (1 + spread**2) / (2 * (1 - utilization))
+    )
+
+
+def refused_share(arrivals_per_s: float, hold_ms: float) -> float:
+    """Return the fraction of fail-fast requests that find the lock busy (Erlang B)."""
+    utilization = load(arrivals_per_s, hold_ms)
+    return utilization / (1 + utilization)
 
 
 def modelled(jobs, *, ttl_ms, **policy):

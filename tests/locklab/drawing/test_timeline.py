@@ -8,9 +8,9 @@ import pytest
 
 from lockcourse.bugs import named
 from locklab import replay
-from locklab.drawing.svg import COLOURS, HATCHES, THEMES, wrap
+from locklab.drawing.svg import HATCHES, wrap
 from locklab.drawing.timeline import timeline
-from locklab.drawing.vocabulary import LABEL_WIDTH
+from locklab.drawing.vocabulary import COLOURS, LABEL_WIDTH, THEMES
 from tests.labkit.traces import TRACES
 
 pytestmark = pytest.mark.slow(portable=True)

@@ -2,7 +2,7 @@
 
 from contextlib import ExitStack
 
-from lockcourse.bugs.workers import WITHDRAWAL
+from tests.locklab.bank import WITHDRAWAL
 
 
 def withdrawal(*, ttl_ms=100, section_from="expire"):

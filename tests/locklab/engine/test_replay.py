@@ -3,9 +3,9 @@
 import pytest
 import redis
 
-from lockcourse.bugs.workers import account, money_is_right
 from locklab import LabkitError, Schedule, ScheduleError, explore, mutual_exclusion, replay
 from locklab.engine.model.schedule import Move
+from tests.locklab.bank import account, money_is_right
 from tests.locklab.engine.programs import anything, lease, look_then_take, without_lock
 
 

@@ -7,9 +7,9 @@ import pytest
 
 import labkit
 from lockcourse import bugs as faults
-from lockcourse.bugs.workers import account, money_is_right
 from locklab import assert_holds, explore, mutual_exclusion, no_lost_update, replay, simulate
 from locklab.engine.runtime import time_limit
+from tests.locklab.bank import account, money_is_right
 from tests.locklab.engine.programs import anything, lease, look_then_take, without_lock
 
 

@@ -2,7 +2,6 @@
 
 import ast
 import math
-import subprocess
 import sys
 from pathlib import Path
 
@@ -10,7 +9,7 @@ import pytest
 
 from locklab import explore, mutual_exclusion, simulate
 from locklab.locks import Acquired, CompareAndDelete, retries
-from locklab.locks.retries import check_keys, queue_of, tries
+from locklab.locks.retries import tries
 
 
 def asked_at(**settings):
@@ -83,38 +82,6 @@ def test_invalid_settings_fail_before_the_first_attempt(settings, part):
     with pytest.raises(ValueError) as error:
         next(tries(**settings))
     assert part in str(error.value)
-
-
-def test_a_key_always_goes_to_the_same_queue_in_every_process():
-    code = (
-        "from locklab.locks.retries import queue_of; "
-        "print([queue_of(f'order:{n}', 8) for n in range(20)])"
-    )
-    here = [queue_of(f"order:{n}", 8) for n in range(20)]
-    there = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert there.stdout.strip() == str(here)
-    assert len(set(here)) > 4 and set(here) <= set(range(8))
-    with pytest.raises(ValueError, match="must be an integer, 1 or more"):
-        queue_of("order:7", 0)
-
-
-def run_together(order):
-    return f"lock:{order[0]}{order[1]}"
-
-
-def test_colliding_keys_are_reported_with_their_resources():
-    with pytest.raises(ValueError) as error:
-        check_keys(run_together, different=[(1, 11), (2, 5), (11, 1)])
-    assert "(1, 11) and (11, 1) are different resources but have one key, 'lock:111'" in str(
-        error.value
-    )
-    check_keys(lambda order: f"lock:{order[0]}:{order[1]}", different=[(1, 11), (2, 5), (11, 1)])
-
-
-def test_two_keys_for_one_resource_are_reported():
-    with pytest.raises(ValueError, match="are the same resource but have two keys, '7' and '007'"):
-        check_keys(str, same=[("7", "007")])
-    check_keys(lambda order: str(int(order)), same=[("7", "007")], different=["7", "8", "7"])
 
 
 def test_the_module_imports_only_the_standard_library():

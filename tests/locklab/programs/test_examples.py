@@ -7,8 +7,8 @@ import sys
 
 import pytest
 
-from lockcourse.bugs.workers import account
 from locklab import explore, mutual_exclusion, process, replay
+from tests.locklab.bank import account
 from tests.locklab.engine.programs import look_then_take
 from tests.locklab.programs.test_page import blocks_of, typed  # noqa: F401 (a fixture)
 from tests.project.source import ROOT

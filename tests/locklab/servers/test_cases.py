@@ -6,9 +6,10 @@ import pytest
 
 from lockcourse import bugs as faults
 from locklab import replay
-from locklab.servers import race, replay_on
+from locklab.servers import replay_on
 from locklab.stores import sqlite
 from tests.lockcourse.bugs.marks import marks_for
+from tests.locklab.servers.stress import race
 
 pytestmark = pytest.mark.slow
 

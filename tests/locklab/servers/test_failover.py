@@ -11,7 +11,8 @@ import redis
 
 from locklab import NotModelled, mutual_exclusion, replay, unique_fencing_tokens
 from locklab.locks import Acquired, FencedLease
-from locklab.servers import ServerGone, race, replay_on
+from locklab.servers import ServerGone, replay_on
+from tests.locklab.servers.stress import race
 from tests.locklab.stores.test_extra_redis import majority, nodes
 
 

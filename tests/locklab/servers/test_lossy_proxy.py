@@ -8,7 +8,7 @@ import redis
 
 from locklab import LabkitError
 from locklab.locks import Acquired, TokenAwareAcquire
-from locklab.servers import drop_reply
+from tests.locklab.servers.lossy_proxy import drop_reply
 
 
 def lock(client):

@@ -10,10 +10,11 @@ import redis
 
 from locklab import locks
 from locklab.engine.runtime.handles import Me
-from locklab.servers import ServerGone, stress
-from locklab.servers.stress import RealMe
+from locklab.servers import ServerGone
 from locklab.stores import sqlite
+from tests.locklab.servers import stress
 from tests.locklab.servers.programs import LADDER, account, asks_again, holding, naive, watches
+from tests.locklab.servers.stress import RealMe
 
 # No lease and no time limit may expire because the machine is slow.
 TTL_MS = 600_000

@@ -7,15 +7,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from lockcourse.bugs.workers import account, money_is_right
 from locklab import explore, mutual_exclusion, replay, simulate
+from tests.locklab.bank import account, money_is_right
 from tests.locklab.engine.programs import lease, withdrawal
 from tests.locklab.engine.runtime.test_clients import optimistic, with_waiting
 from tests.project.source import ROOT
 
 PRINTED = """
 from locklab import *
-from lockcourse.bugs.workers import account, money_is_right
+from tests.locklab.bank import account, money_is_right
 from tests.locklab.engine.programs import *
 from tests.locklab.engine.runtime.test_clients import optimistic, with_waiting
 

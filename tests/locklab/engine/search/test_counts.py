@@ -4,8 +4,8 @@ from math import factorial
 
 import pytest
 
-from lockcourse.bugs.workers import account, money_is_right
 from locklab import explore, mutual_exclusion, replay
+from tests.locklab.bank import account, money_is_right
 from tests.locklab.engine.markers import needs_bytecode_analysis
 from tests.locklab.engine.programs import (
     anything,

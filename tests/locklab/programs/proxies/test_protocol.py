@@ -7,13 +7,13 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from lockcourse.bugs.workers import account, money_is_right
 from locklab import explore, mutual_exclusion, process, replay
 from locklab.engine.model import resp
 from locklab.engine.redis.store import FakeRedis
 from locklab.programs.child_process import loopback_server
 from locklab.programs.proxies.redis_proxy import RedisProxy
 from locklab.servers import running
+from tests.locklab.bank import account, money_is_right
 from tests.locklab.engine.programs import withdrawal
 
 #: `tests.locklab.engine.programs.withdrawal`, in PHP.
