@@ -20,7 +20,7 @@ from lockcourse.ttl.files.numerals import (
     is_compound,
     is_duration,
 )
-from lockcourse.ttl.files.tables import Line, header_unit, is_placeholder
+from lockcourse.ttl.files.tables import CELL_ERROR, Line, header_unit, is_placeholder
 
 _SEPARATOR = re.compile(r"[ \t;|\[\]]+|,(?!\d)|(?<!\d),")
 #: Matches text that may have more than one bare value per line.
@@ -31,7 +31,7 @@ _GROUPED = re.compile(r"[-+]?[1-9]\d{0,2}(?: \d{3}){1,2}(?:[.,]\d+)?([^\W\d]+)?"
 #: A number with an exponent, such as "5,144E+02", whose comma can only be a decimal one.
 _SCIENTIFIC = re.compile(r"[-+]?\d+,\d+e[-+]?\d+", re.I)
 #: A comment starting with # or //. "#9000" is excluded, because it may be a mistyped value.
-_COMMENT = re.compile(r"(?:^|\s)(?:#|//)(?!\s*[\d.,]+\s*$).*")
+_COMMENT = re.compile(rf"(?:^|\s)(?:#(?!{CELL_ERROR})|//)(?!\s*[\d.,]+\s*$).*")
 
 
 def parse_list(

@@ -56,11 +56,15 @@ _SEP = re.compile(r'"?sep=(.)"?[;,\t ]*', re.I)  #: Excel's delimiter hint
 _DECORATION = re.compile(
     r"```\w*|[-+=|: ]*[-=]{3}[-+=|: ]*|\(\d+ (rows?|Zeilen?)\)|\d+ rows? in set.*", re.I
 )
+#: What follows the "#" of a spreadsheet's error, such as #N/A or #DIV/0!, which is not a comment.
+CELL_ERROR = r"(?:N/[ABD]|NV|¡?¿?[A-Z]+(?:/0)?[!?])(?!\w)"
+_COMMENT_START = re.compile(rf"#(?!{CELL_ERROR})|//")
 #: Text that may appear instead of a duration, and must not be mistaken for a column name.
 _PLACEHOLDER = re.compile(
     r"\W*\d.*|\W*|nan|null|nil|none|n/?a|inf(inity)?|true|false|unknown|unbekannt|running|läuft|"
     r"time[d -]*out|zeitüberschreitung|error|fehler|fail(ed|ure)?|(ab)?gebrochen|kill(ed)?|"
-    r"cancell?ed|abort(ed)?|crash(ed)?|stuck|skipped|pending|never|oom",
+    r"cancell?ed|abort(ed)?|crash(ed)?|stuck|skipped|pending|never|oom|"
+    rf"#{CELL_ERROR}",
     re.I,
 )
 
@@ -105,7 +109,7 @@ def parse_table(lines: Sequence[Line], origin: str) -> Table:
         1,
     )
     header = [row for row in rows[:first] if len(row[1]) == width]
-    header = [row for row in header if not row[1][0].startswith("#")] or header[-1:]
+    header = [row for row in header if not _COMMENT_START.match(row[1][0])] or header[-1:]
     titles = [row for row in rows[:first] if len(row[1]) != width and row[1][0][:1] != "#"]
     # The row with the most non-empty cells has the column names. Earlier rows are titles, and later
     # rows may give units.
@@ -332,7 +336,7 @@ def _drop_comments(rows: list[Row], index: int) -> tuple[list[Row], list[str]]:
     kept, warnings = [], []
     for row in rows:
         number, cells = row
-        if cells[0].startswith(("#", "//")) and not re.match(r"#\d", cells[0]):
+        if _COMMENT_START.match(cells[0]) and not re.match(r"#\d", cells[0]):
             if index == 0 or index >= len(cells) or not is_duration(cells[index]):
                 continue
             warnings.append(

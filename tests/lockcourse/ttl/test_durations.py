@@ -351,6 +351,18 @@ def test_the_longest_run_is_never_dropped(text):
         read_durations(text)
 
 
+@pytest.mark.parametrize("cell", ["#DIV/0!", "#N/A", "#NAME?", "#NV", "#¡VALOR!"])
+@pytest.mark.parametrize("row", ["{}", "{};a"])
+@pytest.mark.parametrize("line", [2, 4])
+def test_a_spreadsheet_error_is_not_a_comment(cell, row, line):
+    cells = ["took_ms", *FIVE]
+    cells.insert(line - 1, cell)
+    with pytest.raises(LabkitError, match=f"Line {line}.* is not a duration"):
+        read_durations("\n".join(map(row.format, cells)))
+    cells[line - 1] = "#NVMe disks!"
+    assert [*read_durations("\n".join(map(row.format, cells))).ordered] == FIVE
+
+
 def test_a_summary_row_is_skipped_with_a_note():
     rows = "run;ms\na;300\nb;280\nc;310\nd;290\ne;305\n"
     found = read_durations(f"{rows}Total;1485\nMittelwert;297\nMax;310")
