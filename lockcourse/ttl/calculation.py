@@ -55,7 +55,7 @@ class _Inputs:
     """The validated arguments of `choose_ttl`.
 
     Attributes:
-        numbers: duration statistics and overheads, under the names that the checklist uses.
+        numbers: duration statistics and overheads.
     """
 
     durations: Durations
@@ -65,16 +65,6 @@ class _Inputs:
     recover_ms: float
     harm: bool
     can_renew: bool
-
-    @property
-    def checklist_inputs(self) -> dict[str, float]:
-        """The inputs for the checklist. Zero means "not given", so zeros are omitted."""
-        inputs = {
-            **self.numbers,
-            "recover_ms": self.recover_ms,
-            "arrivals_per_s": self.arrivals_per_s or 0,
-        }
-        return {name: value for name, value in inputs.items() if value}
 
     @property
     def callers_per_s(self) -> float:
@@ -313,8 +303,7 @@ class TtlChoice:
         reasons: how the TTL was derived.
         changes: suggested design changes for problems that no TTL can solve.
         change_design: whether there are any such changes.
-        numbers: the measurements and inputs, ready to add to the answers for
-            `lockcourse.checklist.decide`.
+        numbers: the duration statistics, the overheads and `recover_ms`.
     """
 
     durations: Durations
@@ -453,7 +442,6 @@ def choose_ttl(
     numbers = {
         "work_p50_ms": quantiles[0].value,
         "work_p99_ms": quantiles[2].value,
-        "work_mean_ms": math.fsum(durations.ordered) / len(durations),
         "work_max_ms": float(durations.ordered[-1]),
     }
     overheads = {
@@ -485,7 +473,7 @@ def choose_ttl(
         ttl_ms,
         None if renew is None else int(renew),
         *advise(inputs, quantiles, settings),
-        inputs.checklist_inputs,
+        {**numbers, "recover_ms": inputs.recover_ms},
     )
 
 

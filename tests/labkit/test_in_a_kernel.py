@@ -1,4 +1,4 @@
-"""What only a real Jupyter kernel shows: folded answers, interrupts and notebook I/O in workers."""
+"""What only a real Jupyter kernel shows: interrupts and notebook I/O in workers."""
 
 import nbformat
 import pytest
@@ -8,7 +8,7 @@ pytestmark = pytest.mark.slow
 
 SETUP = """
 import signal
-from labkit import explore, replay, serializable, timeline
+from labkit import explore, serializable
 from lockcourse.exercises.marking import Criterion, Mark, mark_fix
 
 def count(me):
@@ -25,9 +25,6 @@ def grade(worker):
 ALLOW_INPUT = "get_ipython().kernel._allow_stdin = True"
 CELLS = {
     "setup": SETUP,
-    "answer": "%%answer\nprint('<first>')\ntrace = replay(count, 'A B')\ntimeline(trace)",
-    "variable": "len(trace.steps)",
-    "failing answer": "%%answer\n1 / 0",
     "one search": "explore(interrupted, check=serializable).stopped",
     "loop": "for n in range(5):\n    explore(interrupted, check=serializable)",
     "after the loop": "n, grade(count).solved",
@@ -50,18 +47,6 @@ def outputs() -> dict[str, list]:
 def text(cell_outputs: list) -> str:
     (output,) = cell_outputs
     return " ".join(output.data["text/plain"].split())
-
-
-def test_an_answer_runs_and_folds_all_of_its_output(outputs):
-    (output,) = outputs["answer"]
-    html = output.data["text/html"]
-    assert html.startswith("<details><summary>Show the result")
-    assert "&lt;first&gt;" in html and 'alt="timeline of schedule A B' in html
-    assert text(outputs["variable"]) == "2"
-
-
-def test_an_error_in_an_answer_is_not_folded(outputs):
-    assert outputs["failing answer"][0].ename == "ZeroDivisionError"
 
 
 def test_an_interrupted_search_still_returns_its_incomplete_result(outputs):

@@ -49,5 +49,5 @@ def test_right_answers_are_spread_over_all_positions():
 
 
 def test_an_unknown_question_is_rejected_with_advice():
-    with pytest.raises(LabkitError, match="For a question of your own"):
+    with pytest.raises(LabkitError, match="There is no question .* reset"):
         predict("Is it?")

@@ -1,14 +1,11 @@
 """The contention model, checked against the simulator and queueing theory, and its report."""
 
-import math
 import random
-from heapq import heappop, heappush
 
 import pytest
 
 from labkit.contention import contend
-from lockcourse.bugs.contention import Job, Pool, Setting, load
-from lockcourse.checklist import decide
+from lockcourse.bugs.contention import Job, Pool, load
 from locklab import LabkitError, simulate
 from locklab.locks import Acquired, CompareAndDelete
 from locklab.locks.retries import tries
@@ -135,147 +132,6 @@ def test_mean_queue_wait_matches_the_formula(hold_ms, spread):
 def test_fail_fast_rejection_rate_matches_the_formula():
     found = contend(hold_ms=100, budget_ms=0, **LONG)
     assert found.gave_up / found.arrivals == pytest.approx(refused_share(8, 100), rel=0.02)
-
-
-def decided(id, design="D05", busy="wait", **numbers):
-    """What the decision makes of a reader's numbers."""
-    answers = {"goal": "correct", "scope": "one_db", "shape": "think", "busy": busy}
-    found = decide(answers | {"work_max_ms": 900} | numbers).instead(design).parameters
-    return next(parameter.value for parameter in found if parameter.id == id)
-
-
-def waits(durations, per_s):
-    """Work that comes at random and stands in line; the mean wait."""
-    rng, at, jobs = random.Random(5), 0.0, []
-    for duration in durations:
-        at += rng.expovariate(per_s) * 1_000
-        jobs.append(Job(int(at), max(1, round(duration))))
-    Pool(slots=len(jobs), ttl_ms=10**9, budget_ms=0, queue=True, jitter=lambda _: 0).run(jobs)
-    return sum(job.started_ms - job.arrival_ms for job in jobs) / len(jobs)
-
-
-@pytest.mark.parametrize("ratio", [1, 4, 8], ids=["always the same", "varies", "a long tail"])
-def test_queue_wait_estimate_accounts_for_a_long_tail(ratio):
-    """The estimate uses only p50 and p99. Taking the median as the mean would be far too low."""
-    rng, sigma = random.Random(7), math.log(ratio) / 2.326
-    durations = [rng.lognormvariate(math.log(60), sigma) for _ in range(60_000)]
-    numbers = {"arrivals_per_s": 6, "work_p50_ms": 60, "work_p99_ms": 60 * ratio}
-    assert decided("mean_ms", **numbers) == pytest.approx(sum(durations) / 60_000, rel=0.03)
-    assert decided("load", **numbers) == pytest.approx(6 * sum(durations) / 6e7, rel=0.03)
-    assert decided("queue_wait_ms", **numbers) == pytest.approx(waits(durations, 6), rel=0.1)
-
-
-def test_estimates_from_only_the_mean_or_the_median():
-    rng = random.Random(7)
-    durations = [rng.expovariate(1 / 75) for _ in range(60_000)]
-    for known in ({"work_mean_ms": 75}, {"work_p50_ms": 52}):
-        found = decided("queue_wait_ms", arrivals_per_s=8, **known)
-        assert found == pytest.approx(waits(durations, 8), rel=0.05)
-        assert found == pytest.approx(mean_wait_ms(8, 75), rel=0.01)
-    refused = decided("busy_share", busy="skip", arrivals_per_s=8, work_mean_ms=75)
-    assert refused == refused_share(8, 75)
-
-
-def rush(workers, p50, p99, *, queue):
-    """All come at once, a thousand times: how long the last one of each time waits."""
-    rng, sigma = random.Random(11), math.log(p99 / p50) / 2.326
-    for _ in range(1_000):
-        jobs = [
-            Job(0, max(1, round(rng.lognormvariate(math.log(p50), sigma)))) for _ in range(workers)
-        ]
-        Pool(
-            slots=workers,
-            ttl_ms=10**9,
-            budget_ms=10**9,
-            queue=queue,
-            jitter=lambda _: rng.random(),
-        ).run(jobs)
-        yield max(job.started_ms for job in jobs)
-
-
-@pytest.mark.parametrize(("workers", "p50", "p99"), [(2, 60, 300), (5, 45, 50), (10, 5, 20)])
-def test_worst_wait_estimate_covers_a_burst_of_arrivals(workers, p50, p99):
-    numbers = {"workers": workers, "work_p50_ms": p50, "work_p99_ms": p99}
-    in_line, asking = (decided("worst_wait_ms", design, **numbers) for design in ("D05", "D09"))
-    assert sum(wait > in_line for wait in rush(workers, p50, p99, queue=True)) <= 20
-    waits = list(rush(workers, p50, p99, queue=False))
-    assert sum(wait > asking for wait in waits) <= 20
-    assert sum(wait > in_line for wait in waits) > 50, "who asks again waits longer"
-
-
-@pytest.mark.parametrize("hold_ms", [40, 75])
-def test_busy_share_matches_a_queue_that_drops_no_jobs(hold_ms):
-    found = decided("busy_share", arrivals_per_s=8, work_mean_ms=hold_ms)
-    jobs = list(Setting(hold_ms=hold_ms, **LONG).jobs())
-    Pool(slots=1_000, ttl_ms=10**9, budget_ms=0, queue=True, jitter=lambda _: 0).run(jobs)
-    waited = sum(job.started_ms > job.arrival_ms for job in jobs)
-    assert waited / len(jobs) == pytest.approx(found, rel=0.05)
-
-
-@pytest.mark.parametrize("hold_ms", [130, 170])
-def test_the_wait_limit_prevents_pool_exhaustion(hold_ms):
-    """Under overload, at most a tenth of the workers wait. A longer limit ties up more."""
-    numbers = {"arrivals_per_s": 8, "work_mean_ms": hold_ms, "work_p99_ms": 5 * hold_ms}
-    limit = decided("wait_limit_ms", pool=40, caller_deadline_ms=60_000, **numbers)
-    assert limit < 60_000 - 5 * hold_ms
-    setting = LONG | {"workers": 40, "hold_ms": hold_ms}
-    assert contend(budget_ms=limit, **setting).waiting <= 4
-    assert contend(budget_ms=3 * limit, **setting).waiting > 4
-
-
-def test_waiting_up_to_the_limit_still_meets_the_callers_deadline():
-    rng, sigma = random.Random(2), math.log(4) / 2.326
-    numbers = {"work_p50_ms": 75, "work_p99_ms": 300, "final_write_p99_ms": 50}
-    limit = decided("wait_limit_ms", caller_deadline_ms=1_000, **numbers)
-    jobs = [
-        Job(100 * number, round(rng.lognormvariate(math.log(75), sigma)))
-        for number in range(20_000)
-    ]
-    Pool(slots=99, ttl_ms=10**9, budget_ms=limit, queue=False, jitter=lambda _: rng.random()).run(
-        jobs
-    )
-    done = [job for job in jobs if job.started_ms is not None]
-    assert max(job.started_ms - job.arrival_ms for job in done) > limit - 20, (
-        "some had to wait that long"
-    )
-    assert sum(job.finished_ms + 50 - job.arrival_ms > 1_000 for job in done) < len(done) / 100
-
-
-@pytest.mark.parametrize("limit_ms", [100, 500, 1_650, 10_000])
-def test_retry_count_within_the_wait_limit_matches_the_formula(limit_ms):
-    """The lock is always busy. The count is a whole number, so it may be off by one."""
-    rng = random.Random(4)
-    found = decided("retry_attempts", caller_deadline_ms=limit_ms + 10, work_p99_ms=10)
-    jobs = [Job(0, 10**9), *(Job(1, 1) for _ in range(3_000))]
-    Pool(
-        slots=9_999, ttl_ms=10**9, budget_ms=limit_ms, queue=False, jitter=lambda _: rng.random()
-    ).run(jobs)
-    pauses = sum(job.attempts - 1 for job in jobs[1:]) / 3_000
-    assert pauses == pytest.approx(found, abs=1)
-
-
-def tries_until_one_wins(load, duration):
-    """Everybody reads a version, works, and writes if it is the same still; else again."""
-    rng, version, done, tried = random.Random(3), 0, 0, 0
-    coming = [(rng.expovariate(load), None)]
-    while done < 40_000:
-        now, read = heappop(coming)
-        if read is None:
-            heappush(coming, (now + rng.expovariate(load), None))
-        else:
-            tried += 1
-            if read == version:
-                version, done = version + 1, done + 1
-                continue
-        heappush(coming, (now + duration(rng), version))
-    return tried / done
-
-
-@pytest.mark.parametrize("load", [0.1, 0.3, 0.6])
-def test_optimistic_locking_attempts_match_the_formula(load):
-    found = decided("optimistic_attempts", "D04", arrivals_per_s=load * 10, work_mean_ms=100)
-    assert tries_until_one_wins(load, lambda _: 1) == pytest.approx(found, rel=0.05)
-    assert 1 < tries_until_one_wins(load, lambda rng: rng.expovariate(1)) < found
 
 
 @pytest.mark.parametrize("spread", [0, 1])

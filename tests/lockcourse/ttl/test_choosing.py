@@ -8,7 +8,6 @@ import pytest
 
 from labkit.ttl import choose_ttl, example_durations
 from labkit.ttl.chooser import Chooser
-from lockcourse.checklist import decide
 from lockcourse.ttl.calculation import ttl
 from lockcourse.ttl.files.durations import read_durations
 from locklab.engine.model.errors import LabkitError
@@ -47,16 +46,6 @@ def test_a_run_outlasts_a_ttl_one_millisecond_below_the_formula(work_ms):
     choice = choose_ttl(HUNDRED, **DAY, **extras, ttls_ms=[enough, enough - 1])
     assert row_of(choice, enough).expired_runs == 200 - work_ms
     assert row_of(choice, enough - 1).expired_runs == 200 - work_ms + 1
-
-
-def test_the_checklist_receives_the_mean_duration():
-    """Waiting time depends on the mean, not the median."""
-    choice = choose_ttl([*HUNDRED, 5_000], **DAY, arrivals_per_s=2, pause_ms=40)
-    assert choice.numbers["work_mean_ms"] == pytest.approx((15_050 + 5_000) / 101)
-    decision = decide({"goal": "correct", "scope": "one_db", "busy": "wait"} | choice.numbers)
-    found = {parameter.id: parameter.value for parameter in decision.parameters}
-    assert found["load"] == pytest.approx(2 * (15_050 + 5_000) / 101 / 1_000)
-    assert found["work_bound_ms"] == 5_000
 
 
 def test_expiries_per_day_and_their_confidence_bounds():
