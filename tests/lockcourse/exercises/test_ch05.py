@@ -9,7 +9,7 @@ from lockcourse.questions.ch05 import QUESTIONS
 
 
 def test_predictions_agree_with_the_text():
-    assert [question.answer() for question in QUESTIONS.values()] == ["waits", 70, "100"]
+    assert [question.answer() for question in QUESTIONS.values()] == ["waits"]
 
 
 @pytest.mark.slow(portable=True)

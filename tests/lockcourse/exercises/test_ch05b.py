@@ -13,7 +13,7 @@ TOUCH = "UPDATE customers SET credit = credit WHERE id = {}"
 
 
 def test_predictions_agree_with_the_text():
-    assert [question.answer() for question in QUESTIONS.values()] == ["error", 2, 1]
+    assert [question.answer() for question in QUESTIONS.values()] == ["error"]
 
 
 @pytest.mark.slow

@@ -143,7 +143,7 @@ def test_a_replica_that_dies_during_a_failover_is_reported(own_server, monkeypat
 
 def test_failovers_and_outages_are_rejected_on_a_users_server(server):
     """A private server without its process handle stands in for the user's."""
-    own = replace(server, process=None, another=None)
+    own = replace(server, process=None, start_extra=None)
     for schedule, output in {
         "A f": 'A failover needs a second server, .* your own. Use .with running."started"',
         "A d": "Cannot simulate an outage .* a server that Lock Lab has started",
@@ -167,7 +167,7 @@ def test_extra_redis_servers_match_the_simulation(server):
 def test_extra_servers_are_rejected_with_a_users_server(server):
     with server.client() as client:
         client.flushall()
-    own = replace(server, process=None, another=None)
+    own = replace(server, process=None, start_extra=None)
     with pytest.raises(NotModelled, match="lab.shared.one needs a second server"):
         replay_on(own, majority, "A", setup=nodes, partial=True)
 

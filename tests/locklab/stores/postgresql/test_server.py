@@ -9,8 +9,8 @@ from pathlib import Path
 import psycopg
 import pytest
 
+from lockcourse.command.commands import main
 from locklab import LabkitError, replay
-from locklab.__main__ import main
 from locklab.servers import NoServer, ServerGone, databases
 from locklab.stores import postgres, sessions
 from locklab.stores.postgresql import server as postgresql
