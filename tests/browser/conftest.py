@@ -31,9 +31,9 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
+from lockcourse.command.checkup import chromium
 from lockcourse.workbook import opening
 from lockcourse.workbook.copies import strip_outputs
-from lockcourse.command.checkup import chromium
 from tests.browser import website
 from tests.browser.firefox import Firefox, firefox
 from tests.project.source import ROOT

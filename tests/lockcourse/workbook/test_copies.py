@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.installation import LAB_PY
 from lockcourse.workbook import copies
 from lockcourse.workbook.__main__ import main
 from lockcourse.workbook.files import WorkbookError, find_by_number, originals
-from lockcourse.installation import LAB_PY
 from tests.project.source import ROOT
 
 NAME = "01-break-it.ipynb"
