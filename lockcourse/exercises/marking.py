@@ -65,8 +65,6 @@ _PHP_PROCESS = re.compile(
     r'Worker \w+, php .*?, is about to run ".*?"\. | It has printed nothing\.'
     r"| Its last lines:(\n    .*)+"
 )
-#: The engine's advice for an unknown Redis command, which does not apply to an exercise.
-_REAL_SERVER = re.compile(r"To run it on a real server, .*?server\.client\(\)\.")
 #: The maximum length of a run that is shown only for what it prints.
 _EXAMPLE_STEPS = 16
 #: What an answer printed is folded if it has more lines than this.
@@ -165,7 +163,7 @@ class Mark:
 
 def undecided_mark(reason: str) -> Mark:
     """Return the mark for an answer that may be correct, but that the checker cannot judge."""
-    reason = _REAL_SERVER.sub("Check its spelling.", _PHP_PROCESS.sub("", reason))
+    reason = _PHP_PROCESS.sub("", reason)
     sentence = f"The checker cannot tell whether your answer is correct.\n{reason}"
     return Mark(False, sentence, undecided=True)
 

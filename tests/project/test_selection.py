@@ -61,8 +61,8 @@ def test_a_file_of_tests_selects_its_group_and_the_linters():
 
 
 def test_an_imported_test_also_selects_the_groups_of_its_importers():
-    groups = select(["tests/lockcourse/exercises/test_ch02.py"]).groups
-    assert groups == ["workbook", "releases", "project"]
+    groups = select(["tests/notebooks/test_execution.py"]).groups
+    assert groups == ["workbook", "website", "project"]
 
 
 def test_a_new_exercise_selects_neither_the_checker_nor_the_checklist():

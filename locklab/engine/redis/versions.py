@@ -68,7 +68,7 @@ class Dialect:
     def version_hint(self, command: str) -> str:
         """Return a sentence naming the versions that support `command`, or "" if none does."""
         versions = [name for name, commands in _ADDED_COMMANDS.items() if command in commands]
-        return f"To use it, {how_to_select(*versions)}. " if versions else ""
+        return f"To use it, {how_to_select(*versions)}." if versions else ""
 
 
 def how_to_select(*names: str) -> str:

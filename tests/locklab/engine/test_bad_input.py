@@ -429,7 +429,7 @@ def sends(*words):
     "words", [("BOGUS",), ("INFO",), ("CONFIG", "GET", "*"), ("CONFIG", "BOGUS"), ("TOUCH", "k")]
 )
 def test_an_unsupported_command_suggests_a_real_server(words):
-    refused(NotModelled, f'does not support "{words[0]}".*locklab.servers', sends(*words))
+    refused(NotModelled, f'does not support "{words[0]}". Check its spelling', sends(*words))
 
 
 BLOCKING = [
