@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import time
+from types import MappingProxyType
 
 import pytest
 
@@ -17,6 +18,14 @@ HOLDS = "holds within bounds"
 
 class Program(contextlib.nullcontext):
     """The engine takes a worker that is a context manager for an external program."""
+
+    real_clock_reason = unchecked = used_seed = causes = None
+    section = unobserved = ""
+    elsewhere = rejections = ()
+    has_database = has_stubs = may_stay_idle = shares_memory = False
+    process_starts = 0
+    changed_files = MappingProxyType({})
+    reseeded = find_clock_call = keep_private = lambda *_: None
 
     def __init__(self, function):
         super().__init__()

@@ -150,7 +150,7 @@ def test_advice_names_flags_only_on_the_command_line(run):
     assert explore(increment, check=serializable, moves_max=1).stopped == "moves_max=1"
 
 
-@pytest.mark.parametrize("options", ["--save=x.sh", "--save x.sh --js", "--sa x.sh --ht=x.html"])
+@pytest.mark.parametrize("options", ["--save=x.sh", "--save x.sh --js", "--sa x.sh --htm=x.html"])
 def test_a_saved_script_has_no_output_options(run, options):
     run(VIOLATED, *options.split())
     assert f"\nexec locklab explore {VIOLATED} job\n" in Path("x.sh").read_text()

@@ -8,7 +8,7 @@ import sys
 import pytest
 import yaml
 
-from locklab.__main__ import main
+from lockcourse.command.commands import main
 from tests.project.source import ROOT
 
 

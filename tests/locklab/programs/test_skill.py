@@ -15,6 +15,7 @@ import yaml
 
 from lockcourse.checklist.model import catalogue
 from lockcourse.command import commands
+from locklab.command.commands import explore_arguments
 from tests.locklab.programs.test_laravel_guide import APPLICATION, PHPUNIT_XML
 from tests.project.source import ROOT
 
@@ -122,7 +123,7 @@ def test_the_front_matter_follows_the_specification():
 
 
 def test_the_pages_patterns_and_options_that_it_names_exist():
-    commands.explore_arguments(parser := argparse.ArgumentParser())
+    explore_arguments(parser := argparse.ArgumentParser())
     for expression, existing in {
         r"`([\w-]+\.md)`": os.listdir(ROOT / "docs"),
         r"`([a-z]+_[a-z_]+)`": catalogue().patterns,

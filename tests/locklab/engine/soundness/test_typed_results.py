@@ -56,7 +56,7 @@ def test_a_verdict_compares_and_prints_as_its_string():
     for render in (str, repr, format, json.dumps):
         assert render(result.verdict) == render("holds within bounds")
     assert result.cause is None and result.stop is None
-    for name in ("doubt", "undecided", "stopped", "failed", "unseen", "endless"):
+    for name in ("doubt", "undecided", "stopped", "failed", "endless"):
         assert getattr(result, name) == ""
 
 
