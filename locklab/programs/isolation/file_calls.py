@@ -14,6 +14,7 @@ IPC_OBJECTS = {"shmget": "shared memory", "semget": "semaphore", "msgget": "mess
 #: The path of a POSIX semaphore begins with this; see sem_overview(7).
 SEMAPHORE_PREFIX = "/dev/shm/sem."
 _GROUP_AND_OTHERS = 0o077
+_EXCLUSIVE = os.O_CREAT | os.O_EXCL
 
 
 class Operation(Enum):
@@ -32,6 +33,8 @@ class Change(NamedTuple):
         like_mkstemp: whether it creates the path exclusively and for its owner only.
         renamed_to: the new path of a file that is removed by renaming.
         may_only_read: whether it opens the file for reading too, and keeps its contents.
+        source: the file that gets this path by a rename or a hard link.
+        is_exclusive: whether it fails if the path exists.
     """
 
     operation: Operation
@@ -39,12 +42,25 @@ class Change(NamedTuple):
     like_mkstemp: bool = False
     renamed_to: str = ""
     may_only_read: bool = False
+    source: str = ""
+    is_exclusive: bool = False
+
+    @property
+    def target(self) -> str:
+        """The path that changes. Only opening a file follows a symbolic link."""
+        is_open = not (self.operation is Operation.REMOVE or self.source or self.is_exclusive)
+        return os.path.realpath(self.path) if is_open and os.path.islink(self.path) else self.path
 
 
 def ipc_object(call: Notification) -> str:
     """Name the object of a call in `IPC_OBJECTS`, or return "" if it is private."""
     key = call.args[0] & 0xFFFFFFFF
     return "" if key == IPC_PRIVATE else f"System V {IPC_OBJECTS[call.syscall]} {key:#x}"
+
+
+def fifo(call: Notification) -> str:
+    """Return the path of the FIFO that `mknod` or `mknodat` creates."""
+    return call.path(*_as_at_call(call)[1][:2])
 
 
 def changes(call: Notification) -> list[Change]:
@@ -55,21 +71,28 @@ def changes(call: Notification) -> list[Change]:
 def _decode(call: Notification) -> list[Change]:
     name, args = _as_at_call(call)
     if name == "symlinkat":
-        return [Change(Operation.WRITE, call.path(*args[1:3]))]
+        return [Change(Operation.WRITE, call.path(*args[1:3]), is_exclusive=True)]
     if name == "linkat":
-        return [Change(Operation.WRITE, call.path(*args[2:4]))]
+        source, path = call.path(*args[:2]), call.path(*args[2:4])
+        return [Change(Operation.WRITE, path, source=source, is_exclusive=True)]
     if CACHE_NAME in call.string(args[1]).split("/"):  # thousands of calls, and resolving is slow
         return []
     path = call.path(*args[:2])
     if name in ("renameat", "renameat2"):
         target = call.path(*args[2:4])
-        return [Change(Operation.REMOVE, path, renamed_to=target), Change(Operation.WRITE, target)]
+        return [
+            Change(Operation.REMOVE, path, renamed_to=target),
+            Change(Operation.WRITE, target, source=path),
+        ]
     if name == "unlinkat":
         return [Change(Operation.REMOVE, path)]
     if name == "mkdirat":
         operation = Operation.COLLIDE if os.path.lexists(path) else Operation.MAKE_DIRECTORY
-        return [Change(operation, path, not args[2] & _GROUP_AND_OTHERS)]
-    return _open(path, *args[2:4]) if name == "openat" else _open(path, os.O_WRONLY, 0)
+        return [Change(operation, path, not args[2] & _GROUP_AND_OTHERS, is_exclusive=True)]
+    if name != "openat":
+        return _open(path, os.O_WRONLY, 0)
+    is_exclusive = args[2] & _EXCLUSIVE == _EXCLUSIVE
+    return [change._replace(is_exclusive=is_exclusive) for change in _open(path, *args[2:4])]
 
 
 def _open(path: str, flags: int, mode: int) -> list[Change]:
@@ -90,7 +113,7 @@ def _as_at_call(call: Notification) -> tuple[str, list[int]]:
     """Convert a call to the form in which a directory descriptor precedes each path."""
     first, second, *_ = call.args
     match call.syscall:
-        case "open" | "mkdir" | "unlink" | "truncate" | "utime" | "utimes":
+        case "open" | "mkdir" | "mknod" | "unlink" | "truncate" | "utime" | "utimes":
             return f"{call.syscall}at", [AT_FDCWD, *call.args]
         case "creat":
             return "openat", [AT_FDCWD, first, os.O_CREAT | os.O_WRONLY, second]

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 from locklab.engine.invariants.name_guesses import NEW_SESSION_FILE, SESSION_FILE
+from locklab.programs.isolation.own_files import OWN_FILES
 from locklab.programs.isolation.shared_files import FileLedger, Run
 
 _MIN_SESSION_ID_LENGTH = 20
@@ -56,6 +57,7 @@ class SessionCopies:
             with contextlib.suppress(FileNotFoundError):  # the application has deleted it
                 os.rename(path + self._suffix, path)
         for path in self.initial.keys() - self.paths:
+            OWN_FILES.expect(path, keep=True)  # `close` removes it
             Path(path).touch(0o600)
             Path(path).write_bytes(self.initial[path])
             self.paths.add(path)

@@ -1,0 +1,185 @@
+"""A program changes only the files that its check has created, and the check removes only those."""
+
+import os
+import time
+from pathlib import Path
+
+import pytest
+
+from locklab import explore, process
+from locklab.programs.isolation import own_files, seccomp
+from locklab.programs.isolation.own_files import OWN_FILES
+from tests.locklab.programs.python_program import command, search
+
+pytestmark = [
+    pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp"),
+    pytest.mark.slow(portable=True),
+]
+
+BLOCKED = "which this check did not create"
+
+
+@pytest.fixture(autouse=True)
+def in_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def write(name, text="the user's"):
+    Path(name).parent.mkdir(parents=True, exist_ok=True)
+    Path(name).write_text(text)
+
+
+def contents():
+    """Map each path in the folder to its text, or to None if it is not a regular file."""
+    return {str(path): path.read_text() if path.is_file() else None for path in Path().rglob("*")}
+
+
+def run_twice(code, **options):
+    """Let two workers run the code, so that the later runs meet the files of the first."""
+    worker = process(command(code), real_time=True, **options)
+    result = explore(worker, check=lambda lab: None, pauses=0)
+    assert BLOCKED not in str(result) and not result.raised
+
+
+@pytest.mark.parametrize(
+    ("code", "verb"),
+    [
+        ("open('data/orders.csv', 'w')", "change"),
+        ("open('data/orders.csv', 'a').write('more')", "change"),
+        ("open('data/orders.csv', 'r+').write('other')", "change"),
+        ("os.truncate('data/orders.csv', 0)", "change"),
+        ("os.remove('data/orders.csv')", "remove"),
+        ("os.rename('data/orders.csv', 'done.csv')", "remove"),
+        ("open('new', 'w'); os.rename('new', 'data/orders.csv')", "change"),
+        ("os.symlink('data/orders.csv', 'link'); open('link', 'w')", "change"),
+        ("os.system('echo > data/orders.csv')", "change"),
+    ],
+)
+def test_an_existing_file_is_protected(code, verb):
+    write("data/orders.csv")
+    result = search(code)
+    assert result.verdict == "undecided"
+    assert f"tried to {verb} data/orders.csv, {BLOCKED}" in str(result)
+    assert "--ignore-file data/orders.csv" in str(result)
+    assert contents() == {"data": None, "data/orders.csv": "the user's"}
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "os.rename('data', 'old')",
+        "os.link('data/orders.csv', 'link'); open('link', 'w')",
+        "open('config.php', 'w')",
+        "open('composer.lock', 'w')",
+        "os.remove('current')",
+    ],
+)
+def test_no_other_name_leads_to_a_users_file(code):
+    for name in "data/orders.csv", "config.php", "composer.lock":
+        write(name, "the user's\n" * 30)
+    os.symlink("data", "current")
+    before = contents()
+    assert BLOCKED in str(search(code))
+    assert contents().items() >= before.items()
+
+
+@pytest.mark.parametrize("name", ["app.log", "job.lock", "storage/framework/views/a.php", "a.pdf"])
+def test_an_exempt_file_changes_and_is_kept(name):
+    write(name)
+    code = f"open({name!r}, 'w').write('changed'); open('new' + {Path(name).name!r}, 'w')"
+    run_twice(code, ignore_files=["*.pdf", "newa.php"])
+    assert Path(name).read_text() == "changed" and Path(f"new{Path(name).name}").exists()
+
+
+def test_a_cache_folder_can_be_cleared():
+    write("var/cache/dev/container.php")
+    run_twice("os.system('rm -rf var/cache')")
+    assert contents() == {"var": None}
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "os.makedirs('out/a', exist_ok=True); open('out/a/b.csv', 'a').write('row')",
+        "file = open('out', 'w'); incr(); file.write('after a step'); file.close()",
+        "open('next', 'w').write('1'); os.rename('next', 'out')",
+        "open('next.lock', 'w').write('1'); os.rename('next.lock', 'out')",
+        "os.system('rm -rf out; mkdir -p new/a; echo 1 > new/a/b; mv new out; echo 2 > out/a/b')",
+        "os.system('rm -f a b; echo 1 > a; ln a b; echo 2 > b')",
+        "os.system('ln -sf data/orders.csv link; ln -sfn data folder')",
+        "os.system('rm -f pipe; mkfifo pipe')",
+        "os.system('rm -f app.sock'); socket.socket(socket.AF_UNIX).bind('app.sock')",
+        "os.system('mkdir data; ln -s x data/orders.csv')",  # both fail
+    ],
+)
+def test_a_check_changes_its_own_files_and_then_removes_them(code):
+    write("data/orders.csv")
+    run_twice(code)
+    assert contents() == {"data": None, "data/orders.csv": "the user's"}
+
+
+def test_a_users_log_is_not_removed_under_another_name():
+    write("app.log")
+    search("os.path.exists('app.log') and os.rename('app.log', 'yesterday.txt')")
+    assert contents() == {"yesterday.txt": "the user's"}
+
+
+def test_an_ignored_file_is_kept_if_it_arrives_in_a_renamed_folder():
+    script = "test -d out || (mkdir -p new/b; touch new/a.pdf new/b/c; mv new out)"
+    search(f"os.system({script!r})", ignore_files=["out/*.pdf"])
+    assert contents() == {"out": None, "out/a.pdf": ""}
+
+
+def replace_by_renaming():
+    write("saved")
+    os.rename("saved", "out/report.txt")
+
+
+def delete_and_create():
+    """The new file has the old one's size and time, and on ext4 usually its inode."""
+    status = os.stat("out/report.txt")
+    os.remove("out/report.txt")
+    time.sleep(0.02)  # A birth time has the resolution of the kernel's tick.
+    write("out/report.txt")
+    os.utime("out/report.txt", ns=(status.st_atime_ns, status.st_mtime_ns))
+
+
+@pytest.mark.parametrize(
+    "save", [replace_by_renaming, delete_and_create, lambda: write("out/report.txt")]
+)
+def test_a_file_that_the_user_saves_during_the_check_is_kept(save):
+    with OWN_FILES.removed_afterwards():
+        search("os.makedirs('out', exist_ok=True); open('out/report.txt', 'w').write('0123456789')")
+        time.sleep(0.02)
+        save()
+    assert contents() == {"out": None, "out/report.txt": "the user's"}
+
+
+def test_a_file_that_the_user_adds_to_the_checks_folder_is_protected():
+    with OWN_FILES.removed_afterwards():
+        search("os.makedirs('out', exist_ok=True); open('out/own', 'w')")
+        write("out/notes")
+        assert BLOCKED in str(search("open('out/notes', 'w')"))
+    assert contents() == {"out": None, "out/notes": "the user's"}
+
+
+def test_the_removal_follows_no_link():
+    with OWN_FILES.removed_afterwards():
+        search("os.makedirs('out', exist_ok=True); open('out/report.txt', 'w')")
+        os.rename("out", "kept")
+        os.symlink("kept", "out")
+    assert contents() == {"out": None, "kept": None, "kept/report.txt": ""}
+
+
+def test_a_file_that_appears_long_after_a_failed_creation_is_not_the_checks(monkeypatch):
+    monkeypatch.setattr(own_files, "_CREATION_TIMEOUT_S", -1)
+    with OWN_FILES.removed_afterwards():
+        OWN_FILES.expect(os.path.abspath("out"), keep=False)
+        os.mkdir("out")
+    assert contents() == {"out": None}
+
+
+def test_the_file_of_a_run_that_is_killed_during_a_step_is_removed():
+    write("orders.csv")
+    search("open('out', 'w').write('half'); open('orders.csv', 'w')")
+    assert contents() == {"orders.csv": "the user's"}
