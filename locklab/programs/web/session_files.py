@@ -59,6 +59,7 @@ class SessionCopies:
         for path in self.initial.keys() - self.paths:
             OWN_FILES.expect(path, keep=True)  # `close` removes it
             Path(path).touch(0o600)
+            OWN_FILES.settle()
             Path(path).write_bytes(self.initial[path])
             self.paths.add(path)
         try:
