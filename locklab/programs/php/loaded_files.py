@@ -47,8 +47,9 @@ class LoadedFiles:
             self._folder = None
 
     def added_to(self, environment: Mapping[str, str]) -> dict[str, str]:
-        """Return a program's environment variables with those that turn the recording on."""
-        assert self._folder is not None
+        """Return a program's environment variables with those that a recording needs, if any."""
+        if self._folder is None:
+            return dict(environment)
         return with_ini_folder(environment, self._folder) | {
             "LABKIT_PREPEND_FILE": str(self._folder / "prepend.php"),
         }
