@@ -21,7 +21,7 @@ from typing import Any
 
 from locklab.engine.model.errors import LabkitError
 from locklab.servers.real_run.messages import Job
-from locklab.stores.server_process import reap_server, spawn_server
+from locklab.stores.server_process import reap_server, spawn_server, wait_for_log
 
 #: How long a worker may take to start, or to get from one command to the next.
 STEP_TIMEOUT_S = 30
@@ -56,6 +56,7 @@ class WorkerProcess:
             if self.channel.poll(0.05):
                 return self.channel.recv()
             if has_exited:
+                wait_for_log(self._process)
                 output = self._log.read_text("utf-8", "replace").strip()
                 raise LabkitError(
                     f"The process of worker {self.name} exited with code "

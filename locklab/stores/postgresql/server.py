@@ -27,11 +27,13 @@ from locklab.stores.server_process import (
     NOBODY,
     SOCKET_PATH_MAX,
     STARTUP_TIMEOUT_S,
+    STOP_TIMEOUT_S,
     RunningServer,
     reap_server,
     spawn_server,
     temporary_folder,
     unprivileged_user,
+    wait_for_log,
 )
 
 if TYPE_CHECKING:
@@ -55,6 +57,7 @@ _SETTINGS = {
     "max_connections": "300",
     "deadlock_timeout": "1h",
     "log_min_messages": "fatal",
+    "logging_collector": "off",  # It would write files whose size we do not limit.
 }
 #: The values of LC_CTYPE to try. With "C", lower() and ILIKE fold only ASCII letters.
 _CTYPES = ("C.UTF-8", "en_US.UTF-8", "C") if os.name == "posix" else ("C",)
@@ -181,6 +184,7 @@ def _start_private_server() -> PostgresServer:
             stack.callback(_stop, process)
         else:
             process = spawn_server(pg_ctl.command(bin_dir, data, settings), directory)
+            stack.callback(wait_for_log, process)  # Windows cannot remove an open file.
             stack.callback(pg_ctl.stop, process, bin_dir, data)
         name = "The PostgreSQL server"
         server = PostgresServer("postgres", url, name, process=process, log=directory / "log")
@@ -284,4 +288,7 @@ def _wait_for(server: PostgresServer) -> None:
 def _stop(process: subprocess.Popen[bytes]) -> None:
     """Request an immediate shutdown, which still ends child processes and frees shared memory."""
     process.send_signal(signal.SIGQUIT)
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(STOP_TIMEOUT_S)
+    process.kill()
     reap_server(process)

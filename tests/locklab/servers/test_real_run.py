@@ -13,7 +13,7 @@ from lockcourse import shop
 from locklab import LabkitError, NotModelled, mutual_exclusion
 from locklab.servers.real_run import process, runner
 from locklab.servers.real_run.runner import run_processes
-from locklab.stores import mariadb, postgres, sqlite
+from locklab.stores import log_copier, mariadb, postgres, sqlite
 
 pytestmark = pytest.mark.sample(1)
 
@@ -143,10 +143,13 @@ def test_output_and_the_line_of_an_exception_are_shown():
 
 @pytest.mark.slow
 def test_an_interrupt_ends_a_stopped_process(monkeypatch, started):
+    def watched():
+        return [one for one in started if log_copier.__file__ not in one.args]
+
     states = []
 
     def interrupt(server, fast_forward):
-        command = ["ps", "-o", "stat=", "-p", str(started[0].pid)]
+        command = ["ps", "-o", "stat=", "-p", str(watched()[0].pid)]
         states.append(subprocess.check_output(command, text=True).strip()[0])
         raise KeyboardInterrupt
 
@@ -154,7 +157,7 @@ def test_an_interrupt_ends_a_stopped_process(monkeypatch, started):
     with pytest.raises(KeyboardInterrupt):
         run_processes(sell, "AAt", setup=last_item)
     assert states == ["T"]
-    assert [one.returncode for one in started[:3]] == [-signal.SIGKILL] * 3
+    assert [one.returncode for one in watched()[:3]] == [-signal.SIGKILL] * 3
 
 
 def poll_forever(me):
