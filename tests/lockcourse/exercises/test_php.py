@@ -7,6 +7,7 @@ import pytest
 from lockcourse.exercises import ch01, php, php_feedback
 from lockcourse.exercises.marking import Criterion, Mark, mark_fix
 from locklab import simulate
+from tests.requirements import linux_only
 
 
 def counts_to_two(lab):
@@ -160,6 +161,7 @@ def test_only_a_failed_statement_is_blamed_on_sql(body, start, blames_sql):
 
 
 @pytest.mark.needs("php")
+@linux_only("observing a program's files")
 def test_state_outside_the_simulation_prevents_a_pass(tmp_path):
     mark = grade(source(f"flock(fopen('{tmp_path}/lock', 'c'), LOCK_SH); $redis->incr($key);"))
     assert not mark.solved
