@@ -170,7 +170,7 @@ def test_a_fork_that_outlives_its_parent_is_not_modelled(php, later):
 
 
 def test_detached_children_are_killed_too(php, tmp_path):
-    marker = tmp_path / "stays"
+    marker = tmp_path / "stays.log"
     replay(
         php(f"""
         $redis->incr("n"); exec("setsid tail -f {tmp_path}/worker.php > /dev/null &");

@@ -229,7 +229,7 @@ def test_an_unsimulated_database_is_undecided(explored, php, tmp_path):
 
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize("way", ["unix", "tcp"])
-def test_an_unsimulated_server_is_undecided_even_if_used_last(explored, php, tmp_path, way):
+def test_an_allowed_server_is_undecided_even_if_used_last(explored, php, tmp_path, way):
     with socket.socket(socket.AF_UNIX if way == "unix" else socket.AF_INET) as server:
         server.bind(f"{tmp_path}/queue.sock" if way == "unix" else ("127.0.0.1", 0))
         server.listen(1000)
@@ -237,11 +237,11 @@ def test_an_unsimulated_server_is_undecided_even_if_used_last(explored, php, tmp
         if way == "tcp":
             address = f"127.0.0.1:{address[1]}"
         last = f'$db = stream_socket_client("{way}://{address}");'
-        worker = php(HOLDS_IN_REDIS % "" + last)
+        worker = php(HOLDS_IN_REDIS % "" + last, allow_connect=[address])
         if way == "tcp":
             output = str(explore(worker, check=serializable, pauses=0))
         else:
-            output = explored("--pauses", "0")[0].out
+            output = explored("--pauses", "0", "--allow-connect", address)[0].out
     assert output.startswith("UNDECIDED: The program uses resources that Lock Lab does not")
     assert f"reset between runs: {address}." in output
 

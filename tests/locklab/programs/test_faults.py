@@ -303,7 +303,7 @@ def test_a_program_may_leave_a_reply_unread_on_purpose(php):
 
 def test_a_replay_starts_each_program_once(php, tmp_path):
     """Startup dominates the cost of a run. Node, for example, takes a second."""
-    started = tmp_path / "started"
+    started = tmp_path / "started.log"
     worker = php(f"""
         file_put_contents("{started}", $name, FILE_APPEND);
         $redis->set("token", bin2hex(random_bytes(8)));

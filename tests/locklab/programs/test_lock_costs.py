@@ -8,6 +8,7 @@ import pytest
 from locklab import correct_lock, explore, process, serializable_outcome
 from locklab.engine.model.verdict import Verdict
 from locklab.programs.controller import Controller
+from locklab.programs.isolation.own_files import OWN_FILES
 from locklab.programs.reply_tree import ReplyTree
 from locklab.stores import postgres
 
@@ -80,10 +81,11 @@ def test_a_spare_that_is_never_used_changes_no_file_and_no_verdict(php, tmp_path
         return explore(php(source), check=correct_lock, pauses=0)
 
     monkeypatch.setattr(Controller, "resume", record)
-    with_spares, without = check(1, 1), check()
+    with OWN_FILES.removed_afterwards():  # Otherwise each search would remove its own files.
+        with_spares, without = check(1, 1), check()
+        assert {file.name for file in tmp_path.glob("started-*")} == used
     assert with_spares.verdict is without.verdict is Verdict.HOLDS
     assert with_spares.program_runs > without.program_runs
-    assert {file.name for file in tmp_path.glob("started-*")} == used
 
 
 @pytest.mark.needs("postgresql")

@@ -2,8 +2,6 @@
 
 import contextlib
 import json
-import select
-import socket
 import sqlite3
 import subprocess
 import sys
@@ -22,7 +20,7 @@ REDIS = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS
 DATABASE = """$db = new PDO(getenv('DB_CONNECTION') . ':host=127.0.0.1;port=' . getenv('DB_PORT')
     . ';dbname=' . getenv('DB_DATABASE'), 'root', '', [PDO::ATTR_EMULATE_PREPARES => false]);"""
 MIGRATE = """
-file_put_contents('runs', 'x', FILE_APPEND);
+file_put_contents('runs.log', 'x', FILE_APPEND);
 $db->exec('CREATE TABLE item (id SERIAL, made TIMESTAMP); ALTER TABLE item ADD stock INT');
 $insert = $db->prepare('INSERT INTO item (made, stock) VALUES (NOW(), ?)');
 $db->beginTransaction(); $insert->execute([5]); $db->rollBack();
@@ -55,7 +53,7 @@ def test_setup_migrates_an_empty_database_once(tmp_path, dialect):
     result = explore(tmp_path, DATABASE + MIGRATE, DATABASE + SELL, *options)
     assert result["verdict"] == "violated", result
     assert "--setup 'php setup.php'" in json.dumps(result)
-    assert (tmp_path / "runs").read_text() == "x"
+    assert (tmp_path / "runs.log").read_text() == "x"
 
 
 @pytest.mark.needs("mariadb", "postgresql")
@@ -82,7 +80,7 @@ def test_reloading_replays_the_statements_with_the_same_ids(tmp_path, monkeypatc
         return me.shared.second.execute("SELECT id FROM item").value
 
     assert "A returned 2" in str(replay({"A": worker}, "A", setup=setup))
-    assert (tmp_path / "runs").read_text() == "x"
+    assert (tmp_path / "runs.log").read_text() == "x"
 
 
 @pytest.mark.needs("mariadb")
@@ -114,18 +112,6 @@ def test_malformed_batch_is_reported_as_an_error_of_the_setup(tmp_path):
     assert "php setup.php, cannot continue. Its SQL is malformed at line 1" in result["error"]
 
 
-@pytest.mark.repeat
-@needs_seccomp
-@pytest.mark.parametrize("allowed", [False, True])
-def test_setup_reaches_a_local_server_only_if_allowed(tmp_path, allowed):
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        address = f"127.0.0.1:{server.getsockname()[1]}"
-        options = ["--allow-connect", address] * allowed
-        result = explore(tmp_path, f"@fsockopen('{address}');", "$r->incr('n');", *options)
-        assert bool(select.select([server], [], [], 0)[0]) == allowed
-    assert allowed or "could erase a real database" in result["error"]
-
-
 @needs_seccomp
 def test_setup_changes_only_its_own_sqlite_databases(tmp_path):
     file = tmp_path / "real"
@@ -133,9 +119,9 @@ def test_setup_changes_only_its_own_sqlite_databases(tmp_path):
         connection.execute("CREATE TABLE item (id)")
     before = file.read_bytes()
     (tmp_path / "link").symlink_to(file)
-    for change in "fopen('link', 'w')", "unlink('real')", "rename('worker.php', 'real')":
-        result = explore(tmp_path, f"copy('real', 'own'); unlink('own'); @{change};", "")
-        assert f"existing SQLite database {file}" in result["error"]
+    for change in "fopen('link', 'w')", "unlink('real')", "rename('own', 'real')":
+        result = explore(tmp_path, f"copy('real', 'own'); @{change};", "")
+        assert "real, which this check did not create" in result["error"]
         assert file.read_bytes() == before
 
 

@@ -5,7 +5,13 @@ import socket
 import pytest
 
 from locklab import process, replay
-from tests.locklab.programs.isolation.test_sandbox import HOLDS, connect, needs_seccomp
+from locklab.engine.model.errors import NotModelled
+from tests.locklab.programs.isolation.test_sandbox import (
+    HOLDS,
+    connect,
+    count_connections,
+    needs_seccomp,
+)
 from tests.locklab.programs.python_program import command, search
 
 pytestmark = needs_seccomp
@@ -36,16 +42,15 @@ CONNECT = "socket.create_connection(server.getsockname())\n"
         ),
     ],
 )
-def test_a_listener_of_the_same_run_is_private(code, capsys):
+def test_a_listener_of_the_same_run_is_private(code):
     assert search(code).verdict == HOLDS
-    assert "Warning" not in capsys.readouterr().err
 
 
-def test_another_listener_still_counts(capsys):
+def test_another_listener_is_still_blocked():
     with socket.create_server(("127.0.0.1", 0)) as other:
         host, port = other.getsockname()
         assert f"{host}:{port}" in search(LISTEN + CONNECT + connect(host, port)).undecided
-    assert capsys.readouterr().err.count("Warning") == 1
+        assert count_connections(other) == 0
 
 
 def test_a_port_that_another_process_shares_is_not_private():
@@ -68,5 +73,6 @@ except OSError:
 incr()
 """
     worker = process(command(code), real_time=True)
-    replay(worker, "A B A B")
+    with pytest.raises(NotModelled, match="blocked the connection"):
+        replay(worker, "A B A B")
     assert worker.elsewhere == {f"@{tmp_path}"}

@@ -32,7 +32,8 @@ from locklab import process, replay
 from locklab.programs import controller
 controller.COMMAND_TIMEOUT_S = math.inf
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
-replay(process(sys.argv[1:], real_time=True), "A", workers="A")
+worker = process(sys.argv[2:], real_time=True, allow_connect=[sys.argv[1]], unprotected=True)
+replay(worker, "A", workers="A")
 """
 
 
@@ -40,9 +41,13 @@ replay(process(sys.argv[1:], real_time=True), "A", workers="A")
 @pytest.mark.parametrize("name", ["SIGKILL", "SIGHUP"])
 def test_a_killed_checker_leaves_no_processes_or_files(name):
     with socket.create_server(("127.0.0.1", 0)) as server:
-        worker = command(WORKER.format(address=server.getsockname()))
+        host, port = server.getsockname()
+        arguments = [f"{host}:{port}", *command(WORKER.format(address=(host, port)))]
+        server.settimeout(60)  # The checker may fail before its worker connects.
         with (
-            subprocess.Popen([sys.executable, "-c", CHECKER, *worker], process_group=0) as checker,
+            subprocess.Popen(
+                [sys.executable, "-c", CHECKER, *arguments], process_group=0
+            ) as checker,
             server.accept()[0] as connection,
         ):
             folder = Path(os.fsdecode(connection.recv(1000))).parent

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from locklab import LabkitError, explore, process
-from locklab.programs.isolation import sandbox, seccomp
+from locklab.programs.isolation import seccomp
 from locklab.programs.isolation.endpoints import Endpoint, parse_endpoints
 from locklab.programs.isolation.policy import Policy
 from tests.locklab.programs.python_program import command, search
@@ -72,6 +72,7 @@ def search_on_two_hosts(folder, code, allowed=()):
         (["pay.test:https"], "from 1 to 65535"),
         (["pay.test:65536"], "from 1 to 65535"),
         (["https://pay.test:443"], "URLs"),
+        (["run/app.sock"], "relative paths"),
         (["*.test:443"], "wildcards"),
         (["a.test:1,b.test:2"], "separately"),
         (["2001:db8::2:443"], "square brackets"),
@@ -119,13 +120,22 @@ def test_another_host_is_blocked_unless_host_and_port_are_allowed(tmp_path, code
     [
         ("192.0.2.2", ["192.0.2.2:8080"], "tcp"),
         ("pay.test", ["pay.test:8080"], "tcp"),
-        ("192.0.2.1", [], "local"),
+        ("192.0.2.1", ["192.0.2.1:8080"], "local"),
     ],
 )
-def test_allowed_hosts_and_local_interfaces_are_reachable(tmp_path, host, allowed, reached):
+def test_allowed_hosts_are_reachable(tmp_path, host, allowed, reached):
     result = search_on_two_hosts(tmp_path, connect(host), allowed)
     assert (result["verdict"], result["reached"]) == ("undecided", [reached])
     assert "blocked" not in result["reason"]
+
+
+@pytest.mark.repeat
+@needs_seccomp
+@pytest.mark.needs("netns")
+def test_a_server_on_a_local_interface_is_blocked_as_a_local_one(tmp_path):
+    result = search_on_two_hosts(tmp_path, connect("192.0.2.1"))
+    assert (result["verdict"], result["reached"]) == ("undecided", [])
+    assert "could change real data there" in result["reason"]
 
 
 @pytest.mark.repeat
@@ -137,48 +147,6 @@ def test_name_lookups_are_not_blocked(tmp_path):
     assert (result["verdict"], result["reached"]) == (HOLDS, ["dns"])
 
 
-@needs_seccomp
-def test_a_local_server_is_reachable_with_one_warning(server, address, capsys):
-    assert search(connect(*address)).verdict == "undecided"
-    assert count_connections(server) > 1
-    assert capsys.readouterr().err.count(f"Warning: a worker connected to {address}") == 1
-
-
-@needs_seccomp
-def test_a_connection_that_is_already_over_counts(server, address):
-    with socket.socket() as client:
-        assert sandbox._connection_state(client) == (False, False)
-        client.connect(address)
-        server.close()
-        with pytest.raises(ConnectionResetError):
-            client.recv(1)
-        assert sandbox._connection_state(client) == (False, True)
-
-
-@needs_seccomp
-@pytest.mark.parametrize("python_has_pidfd_open", [True, False])
-def test_a_closed_local_port_does_not_count(capsys, monkeypatch, python_has_pidfd_open):
-    if not python_has_pidfd_open:
-        monkeypatch.delattr("os.pidfd_open", raising=False)
-    with socket.socket() as reserved:
-        reserved.bind(("127.0.0.1", 0))
-        assert search(connect(*reserved.getsockname())).verdict == HOLDS
-    assert "Warning" not in capsys.readouterr().err
-
-
-@needs_seccomp
-def test_a_local_proxy_is_blocked_unless_allowed(server, address, capsys):
-    proxy = f"http://user:secret@localhost:{address.port}"
-    reason = search(connect(*address), HTTPS_PROXY=proxy).undecided
-    assert f"{address}, the proxy in HTTPS_PROXY" in reason and "secret" not in reason
-    assert count_connections(server) == 0
-
-    result = search(connect(*address), HTTPS_PROXY=proxy, allow_connect=[str(address)])
-    assert result.verdict == "undecided" and count_connections(server) > 0
-    assert "Warning" not in capsys.readouterr().err
-
-
-@needs_seccomp
 @needs_seccomp
 def test_the_checker_itself_is_not_filtered():
     before = re.findall("(?:Seccomp|NoNewPrivs).*", Path("/proc/self/status").read_text())
@@ -198,7 +166,7 @@ def test_an_unreadable_destination_is_blocked(server, address, monkeypatch):
 
 @pytest.mark.parametrize("has_database", [False, True])
 def test_sql_is_suggested_only_to_a_program_without_a_database(has_database):
-    reason = Policy(has_database=has_database).rejection("mysqld.sock", {})
+    reason = Policy(has_database=has_database).rejection("mysqld.sock")
     assert "real database" in reason and ("--sql" in reason) != has_database
 
 
@@ -217,22 +185,10 @@ def test_the_verdict_does_not_suggest_sql_when_it_was_given(address, tmp_path):
     assert str(address) in result.stdout and "--sql" not in result.stdout
 
 
-def test_an_unsupported_platform_warns_once_before_the_first_run(monkeypatch, tmp_path):
-    monkeypatch.setattr(seccomp, "_SUPPORTED", False)
-    monkeypatch.setattr(seccomp, "unavailable", seccomp.unavailable.__wrapped__)
-    log = tmp_path / "log"
-    with log.open("a") as stderr, monkeypatch.context() as patch:
-        patch.setattr(sys, "stderr", stderr)
-        search(f"with open({str(log)!r}, 'a') as log: print('ran', file=log)")
-    assert log.read_text().startswith("Warning: Lock Lab cannot block")
-    assert log.read_text().count("Warning") == 1
-
-
-def test_function_workers_are_not_sandboxed_as_the_guide_says(server, address, capsys):
+def test_function_workers_are_not_sandboxed_as_the_guide_says(server, address):
     def worker(me):
         me.redis.incr("n")
         socket.create_connection(address).close()
 
     assert explore(worker, check=lambda lab: None, pauses=0).verdict == HOLDS
     assert count_connections(server) > 2
-    assert "Warning" not in capsys.readouterr().err

@@ -82,7 +82,7 @@ def test_a_file_can_be_ignored():
 
 def test_the_report_says_when_files_cannot_be_observed(monkeypatch):
     monkeypatch.setattr(seccomp, "unavailable", lambda: "no seccomp")
-    assert "cannot be detected here (no seccomp)" in str(search(""))
+    assert "cannot be detected here (no seccomp)" in str(search("", unprotected=True))
 
 
 @pytest.mark.parametrize(
