@@ -1,6 +1,7 @@
-"""Settings that make the tests faster without changing what they check."""
+"""Settings that make the tests faster and portable without changing what they check."""
 
 import gc
+import os
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -9,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from locklab.programs.isolation import seccomp
 from tests.php_stacks import UNUSED_PHP_EXTENSIONS
 from tests.tiers import needs_of
 
@@ -62,6 +64,15 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> object:
 def pytest_collection_finish() -> None:
     """Stop the garbage collector from scanning modules and test items, which live until the end."""
     gc.freeze()
+
+
+@pytest.fixture(scope="session", autouse=True)
+def run_programs_without_a_sandbox() -> Iterator[None]:
+    """Let the tests' own programs run on macOS. A checker in a subprocess needs --unprotected."""
+    with pytest.MonkeyPatch.context() as patch:
+        if os.name == "posix" and seccomp.unavailable():
+            patch.setattr("locklab.programs.worker.require_protection", lambda: None)
+        yield
 
 
 @pytest.fixture(autouse=True)

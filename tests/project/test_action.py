@@ -1,12 +1,14 @@
 """Run the GitHub Action's shell step locally, against a common buggy lock."""
 
 import os
+import shlex
 import subprocess
 import sys
 
 import pytest
 import yaml
 
+from tests.locklab.programs.python_program import command
 from tests.project.source import ROOT
 
 RELEASE = """$redis->eval('if redis.call("GET", KEYS[1]) == ARGV[1] then
@@ -42,13 +44,13 @@ def run_action(folder, **variables):
     )
 
 
-def path_with_stubs(folder, python_status):
+def path_with_stubs(folder, python_status, python_options=""):
     """Replace the installation with stubs, and `locklab` with the one of this environment."""
     scripts = {
         "python3": f"exit {python_status}",
         "dpkg": "exit 0",
         "pip": "exit 0",
-        "locklab": f'exec "{sys.executable}" -m locklab "$@"',
+        "locklab": f'exec "{sys.executable}" {python_options} -m locklab "$@"',
     }
     stubs = folder / "venv" / "bin"
     stubs.mkdir(parents=True)
@@ -64,6 +66,22 @@ def test_a_usage_error_appears_in_the_summary(tmp_path):
     ran = run_action(tmp_path, OPTIONS="--no-such-option", PATH=path_with_stubs(tmp_path, 0))
     assert ran.returncode == 3
     assert "--no-such-option" in (tmp_path / "summary.md").read_text()
+
+
+@pytest.mark.slow
+@on_linux
+@pytest.mark.parametrize(("options", "code"), [("", 3), ("--unprotected", 1)])
+def test_a_macos_runner_runs_nothing_unless_asked(tmp_path, options, code):
+    ran = run_action(
+        tmp_path,
+        WORKER=shlex.join(command("open('ran.log', 'a')")),
+        OPTIONS=f"--check final:n=1 --pauses 0 {options}",
+        PATH=path_with_stubs(tmp_path, 0, "-m tests.project.as_on_macos"),
+        PYTHONPATH=str(ROOT),
+    )
+    assert ran.returncode == code, ran.stdout + ran.stderr
+    assert (tmp_path / "ran.log").exists() == bool(options)
+    assert "--unprotected" in (tmp_path / "summary.md").read_text()  # as advice, or to replay
 
 
 @on_linux

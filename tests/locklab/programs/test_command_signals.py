@@ -139,7 +139,10 @@ def test_sighup_interrupts_once_and_never_under_nohup(inherited, expected):
 
 @pytest.mark.parametrize(
     ("arguments", "code"),
-    [(["--version"], 0), (["explore", "--workers=A", "--check=final:n=0", "--", *WORKER], 1)],
+    [
+        (["--version"], 0),
+        (["explore", "--unprotected", "--workers=A", "--check=final:n=0", "--", *WORKER], 1),
+    ],
 )
 def test_a_closed_pipe_keeps_the_exit_code_and_prints_no_traceback(arguments, code, monkeypatch):
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)  # many container images set it
