@@ -106,6 +106,14 @@ class TestServers:
         _, output = run_as(role, connect(*address), "--allow-connect", str(address))
         assert count_connections(server) and "tried to connect" not in output
 
+    @pytest.mark.parametrize(
+        ("bound", "used"), [("0.0.0.0", "127.0.0.1"), ("127.0.0.1", "0.0.0.0")]
+    )
+    def test_a_programs_own_server_is_reachable_through_the_wildcard_address(self, bound, used):
+        listen = f"server = socket.create_server(({bound!r}, 0))\n"
+        result = search(f"{listen}socket.create_connection(({used!r}, server.getsockname()[1]))")
+        assert result.verdict == HOLDS and not result.raised
+
     def test_allowing_one_server_allows_no_other(self, server, closed_port, tmp_path):
         allowed = [f"127.0.0.1:{closed_port}", str(tmp_path / "other.sock")]
         result = search(connect(*server.getsockname()), allow_connect=allowed)
@@ -223,6 +231,13 @@ class TestFiles:
 
         assert run_as(role, code, "--ignore-file", "uploads/a.csv")[0] == 0
         assert not file.exists() or file.read_text().startswith("realmore")
+
+    @pytest.mark.parametrize("ignored", ["latest", "export.csv"])
+    def test_a_linked_file_can_be_ignored_by_either_name(self, ignored):
+        Path("export.csv").write_text("old")
+        os.symlink("export.csv", "latest")
+        search("open('latest', 'w').write('new')", ignore_files=[ignored])
+        assert Path("export.csv").read_text() == "new"
 
     @in_both_roles
     def test_an_sqlite_database_is_not_changed(self, run_as, role):

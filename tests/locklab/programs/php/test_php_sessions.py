@@ -71,7 +71,7 @@ def test_programs_with_the_same_seed_get_different_ids(tmp_path):
 @pytest.mark.repeat
 def test_leftover_files_are_kept_and_the_error_names_the_option(tmp_path):
     leave = "for ($i = 0; $i < 4; $i++) touch(session_save_path() . '/' . session_create_id());"
-    explore(tmp_path, "", setup=leave + "exit(1);")
+    explore(tmp_path, "", "--ignore-file", f"{tmp_path}/sessions/*", setup=leave + "exit(1);")
     for path in list(tmp_path.glob("sessions/*")):
         path.rename(path.with_name(f"sess_{path.name}"))
     assert "use --seed none" in explore(tmp_path, "")[1]
