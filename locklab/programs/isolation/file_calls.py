@@ -26,6 +26,9 @@ class Operation(Enum):
     COLLIDE = auto()  # an exclusive creation that fails because the path exists
 
 
+APPENDS = {Operation.APPEND, Operation.APPEND_AND_READ}
+
+
 class Change(NamedTuple):
     """A change that a program is about to make.
 

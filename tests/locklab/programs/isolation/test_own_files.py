@@ -83,12 +83,46 @@ def test_no_other_name_leads_to_a_users_file(code):
     assert contents().items() >= before.items()
 
 
-@pytest.mark.parametrize("name", ["app.log", "job.lock", "storage/framework/views/a.php", "a.pdf"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        *("storage/logs/app.log", "storage/framework/views/a.php", "var/share/dev/pools/app/a"),
+        *("cache/a.djcache", "a.pdf"),
+    ],
+)
 def test_an_exempt_file_changes_and_is_kept(name):
     write(name)
-    code = f"open({name!r}, 'w').write('changed'); open('new' + {Path(name).name!r}, 'w')"
-    run_twice(code, ignore_files=["*.pdf", "newa.php"])
-    assert Path(name).read_text() == "changed" and Path(f"new{Path(name).name}").exists()
+    new = Path(name).with_stem("new")
+    code = f"open({name!r}, 'w').write('changed'); open({str(new)!r}, 'w')"
+    run_twice(code, ignore_files=["*.pdf"])
+    assert Path(name).read_text() == "changed" and new.exists()
+
+
+@pytest.mark.parametrize("name", ["media/crash.log", "logs/timesheet.csv"])
+def test_a_file_that_may_not_be_a_log_can_only_grow(name):
+    write(name)
+    for code in f"os.remove({name!r})", f"open({name!r}, 'w')", f"open({name!r}, 'r+')":
+        assert BLOCKED in str(search(code))
+    run_twice(f"open({name!r}, 'a').write('.')")
+    assert Path(name).read_text().startswith("the user's.")
+
+
+def test_a_lock_file_may_be_the_users_and_a_new_one_is_removed():
+    write("old.lock", "1234")
+    run_twice("open('old.lock', 'w'); open('new.lock', 'w')")
+    assert contents() == {"old.lock": ""}
+
+
+def test_laravels_maintenance_mode_does_not_outlast_the_check():
+    os.makedirs("storage/framework")
+    run_twice("open('storage/framework/down', 'w')")
+    assert contents() == {"storage": None, "storage/framework": None}
+
+
+def test_a_cache_behind_a_symbolic_link_is_exempt():
+    write("shop-data/framework/views/a.php")
+    os.symlink("shop-data", "storage")
+    run_twice("open('storage/framework/views/a.php', 'w')")
 
 
 def test_a_cache_folder_can_be_cleared():
@@ -103,7 +137,7 @@ def test_a_cache_folder_can_be_cleared():
         "os.makedirs('out/a', exist_ok=True); open('out/a/b.csv', 'a').write('row')",
         "file = open('out', 'w'); incr(); file.write('after a step'); file.close()",
         "open('next', 'w').write('1'); os.rename('next', 'out')",
-        "open('next.lock', 'w').write('1'); os.rename('next.lock', 'out')",
+        "open('next.djcache', 'w').write('1'); os.rename('next.djcache', 'out')",
         "os.system('rm -rf out; mkdir -p new/a; echo 1 > new/a/b; mv new out; echo 2 > out/a/b')",
         "os.system('rm -f a b; echo 1 > a; ln a b; echo 2 > b')",
         "os.system('ln -sf data/orders.csv link; ln -sfn data folder')",
@@ -119,9 +153,9 @@ def test_a_check_changes_its_own_files_and_then_removes_them(code):
 
 
 def test_a_users_log_is_not_removed_under_another_name():
-    write("app.log")
-    search("os.path.exists('app.log') and os.rename('app.log', 'yesterday.txt')")
-    assert contents() == {"yesterday.txt": "the user's"}
+    write("logs/app.log")
+    search("os.listdir('logs') and os.rename('logs/app.log', 'yesterday.txt')")
+    assert contents() == {"logs": None, "yesterday.txt": "the user's"}
 
 
 def test_an_ignored_file_is_kept_if_it_arrives_in_a_renamed_folder():
