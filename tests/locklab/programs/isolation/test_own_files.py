@@ -72,6 +72,7 @@ def test_an_existing_file_is_protected(code, verb):
         "open('config.php', 'w')",
         "open('composer.lock', 'w')",
         "os.remove('current')",
+        "os.system('mkdir logs; ln -s ../config.php logs/app.log; echo > logs/app.log')",
     ],
 )
 def test_no_other_name_leads_to_a_users_file(code):

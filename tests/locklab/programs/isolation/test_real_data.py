@@ -209,6 +209,10 @@ Route::post('/orders', function () {
         assert not count_connections(server)
         assert Path("bootstrap/cache/config.php").read_text() == cached
 
+        # A route cache that outlasted the check would hide the user's next edit.
+        run("POST /api/orders", *options, "--setup", "php artisan route:cache", "--dry-run")
+        assert not list(Path("bootstrap/cache").glob("routes*"))
+
 
 @pytest.mark.parametrize("port", [25, 587, 1025])
 def test_the_advice_for_a_mail_server_is_to_log_the_emails(port):
