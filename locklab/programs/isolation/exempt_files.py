@@ -1,8 +1,7 @@
 """Recognize the logs, caches and lock files that a check may change although they are not its own.
 
-A wrong guess destroys a user's file, so a log must look like one twice. `storage/logs/app.log` may
-be rotated or deleted. But `media/crash.log` could be an upload, and `logs/db.sqlite3` a database,
-so a program may only append to those.
+A wrong guess destroys a user's file, and a name such as `crash.log` can also be that of an upload.
+So deleting a log has no effect, and a program may only append to a text file in `logs/`.
 """
 
 from __future__ import annotations
@@ -14,15 +13,17 @@ from pathlib import Path
 
 from locklab.engine.invariants.name_guesses import SESSION_FILE
 
-_LOG_NAME = re.compile(r"[./_-]log([.-][\d.-]+|\.txt)?$")
+_LOG = re.compile(r"[./_-]log([.-][\d._-]+|\.txt)?$")
 _IN_LOG_FOLDER = re.compile(r"/logs?/[^/]+$")
+_LOG_SUFFIXES = "", ".txt", ".out", ".err", ".json", ".jsonl"
 LOCK_FILE = re.compile(r"\.(lock|pid)$|^/dev/shm/sem\.")
 #: A file that is only locked holds at most its owner's ID. A larger one is like composer.lock.
 _MAX_LOCK_FILE_BYTES = 256
 #: Laravel's storage/framework is not one of them, because it also holds the maintenance mode.
 _CACHE_FOLDERS = (
     *(f"storage/framework/{name}" for name in ("cache", "sessions", "testing", "views")),
-    *("storage/debugbar", "bootstrap/cache", "var/cache", "tmp/cache", ".cache"),
+    *("storage/debugbar", "bootstrap/cache", "var/cache", "symfony-cache", "tmp/cache"),
+    *(".cache", ".npm"),
 )
 _IN_CACHE = re.compile(
     rf"/({'|'.join(map(re.escape, _CACHE_FOLDERS))}|var/share/\w+/pools)(/|$)"
@@ -43,16 +44,23 @@ class ExemptFiles:
         self._cache_folders = tuple(os.path.realpath(each) + os.sep for each in _CACHE_FOLDERS)
 
     def is_disposable(self, path: str) -> bool:
-        """Whether this is a cache, a session or a log, which may be changed in any way."""
+        """Whether this is a cache, a session or a log."""
         name = _in_project(path)
         is_cache = _IN_CACHE.search(name) or (path + os.sep).startswith(self._cache_folders)
-        is_log = _LOG_NAME.search(name) and _IN_LOG_FOLDER.search(name)
-        return bool(is_cache or is_log or SESSION_FILE.search(path))
+        return bool(is_cache or SESSION_FILE.search(path) or is_log(path))
+
+
+def is_log(path: str) -> bool:
+    return bool(_LOG.search(_in_project(path))) and not os.path.isdir(path)
+
+
+def is_in_log_folder(path: str) -> bool:
+    return bool(_IN_LOG_FOLDER.search(_in_project(path)))
 
 
 def may_be_log(path: str) -> bool:
-    name = _in_project(path)
-    return bool(_LOG_NAME.search(name) or _IN_LOG_FOLDER.search(name))
+    """Whether a program may append to this file. Unlike `is_log`, this admits `logs/app.txt`."""
+    return is_log(path) or (is_in_log_folder(path) and Path(path).suffix in _LOG_SUFFIXES)
 
 
 def is_lock_file(path: str) -> bool:

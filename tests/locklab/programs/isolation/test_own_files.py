@@ -88,7 +88,7 @@ def test_no_other_name_leads_to_a_users_file(code):
     "name",
     [
         *("storage/logs/app.log", "storage/framework/views/a.php", "var/share/dev/pools/app/a"),
-        *("cache/a.djcache", "a.pdf"),
+        *("cache/a.djcache", "symfony-cache/a", ".npm/a", "seed.log", "a.pdf"),
     ],
 )
 def test_an_exempt_file_changes_and_is_kept(name):
@@ -99,13 +99,28 @@ def test_an_exempt_file_changes_and_is_kept(name):
     assert Path(name).read_text() == "changed" and new.exists()
 
 
-@pytest.mark.parametrize("name", ["media/crash.log", "logs/timesheet.csv"])
-def test_a_file_that_may_not_be_a_log_can_only_grow(name):
-    write(name)
-    for code in f"os.remove({name!r})", f"open({name!r}, 'w')", f"open({name!r}, 'r+')":
+def test_another_file_in_a_log_folder_can_at_most_grow():
+    for name in "logs/app.txt", "logs/timesheet.csv":
+        write(name)
+    for code in (
+        *("os.remove('logs/app.txt')", "open('logs/app.txt', 'w')", "open('logs/app.txt', 'r+')"),
+        "open('logs/timesheet.csv', 'a')",
+    ):
         assert BLOCKED in str(search(code))
-    run_twice(f"open({name!r}, 'a').write('.')")
-    assert Path(name).read_text().startswith("the user's.")
+    run_twice("open('logs/app.txt', 'a').write('.')")
+    assert Path("logs/app.txt").read_text().startswith("the user's.")
+
+
+def test_archiving_a_log_loses_nothing():
+    write("audit.log")
+    run_twice("assert not os.system('cp audit.log archive && rm audit.log')")
+    assert contents() == {"audit.log": "the user's"}
+
+
+def test_a_log_is_deleted_if_it_is_the_checks_own_or_ignored():
+    write("old.log")
+    run_twice("os.system('touch new.log; rm -f new.log old.log')", ignore_files=["old.log"])
+    assert contents() == {}
 
 
 def test_a_lock_file_may_be_the_users_and_a_new_one_is_removed():
