@@ -47,7 +47,9 @@ class ExemptFiles:
         """Whether this is a cache, a session or a log."""
         name = _in_project(path)
         is_cache = _IN_CACHE.search(name) or (path + os.sep).startswith(self._cache_folders)
-        return bool(is_cache or SESSION_FILE.search(path) or is_log(path))
+        # Outside its usual folder, a session of Laravel looks just like an upload.
+        is_session = SESSION_FILE.search(path) and Path(path).name.startswith("sess")
+        return bool(is_cache or is_session or is_log(path))
 
 
 def is_log(path: str) -> bool:

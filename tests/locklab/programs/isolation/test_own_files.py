@@ -72,11 +72,12 @@ def test_an_existing_file_is_protected(code, verb):
         "open('config.php', 'w')",
         "open('composer.lock', 'w')",
         "os.remove('current')",
+        "os.remove('sessions/' + 'a' * 40)",
         "os.system('mkdir logs; ln -s ../config.php logs/app.log; echo > logs/app.log')",
     ],
 )
 def test_no_other_name_leads_to_a_users_file(code):
-    for name in "data/orders.csv", "config.php", "composer.lock":
+    for name in "data/orders.csv", "config.php", "composer.lock", f"sessions/{'a' * 40}":
         write(name, "the user's\n" * 30)
     os.symlink("data", "current")
     before = contents()
@@ -139,6 +140,12 @@ def test_a_cache_behind_a_symbolic_link_is_exempt():
     write("shop-data/framework/views/a.php")
     os.symlink("shop-data", "storage")
     run_twice("open('storage/framework/views/a.php', 'w')")
+
+
+def test_an_old_session_of_php_can_be_collected():
+    write(f"sess_{'a' * 32}")
+    run_twice("os.system('rm -f sess_*')")
+    assert contents() == {}
 
 
 def test_a_cache_folder_can_be_cleared():
