@@ -15,6 +15,7 @@ injected faults. Workers must be deterministic and communicate only through the 
     serial_repeat   show a repeated effect without an overlap, if it needs none
     doubt_traces    find the schedule in which each doubt arose
     blind_spots     find what a passing search could not see
+    conditions      make a pass undecided if only the user can judge it
     serial_summary  show what the workers do when they run one at a time
     report          the facts that a search found, and its verdict
     report_text     the sentences that describe them
