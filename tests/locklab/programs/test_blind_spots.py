@@ -1,12 +1,12 @@
-"""A passing report says what the search could not see."""
+"""What the search cannot see: a branch that two workers take, TTLs and shared memory."""
 
 import sys
 
 import pytest
 
 from locklab import explore, request, serializable_outcome
-from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
+from locklab.engine.model.verdict import Reason
 
 pytestmark = pytest.mark.needs("php")
 
@@ -42,17 +42,10 @@ def passing(worker, check=serializable_outcome):
     return result
 
 
-def test_a_branch_that_both_workers_take_is_shown_first_with_its_line(php):
-    worker = php(REMIND)
-    found = passing(worker)
-    assert str(found).splitlines()[1].startswith("Warning: A and B can both take the branch")
-    result = render_exploration(found, {"A": worker, "B": worker})
-    _, caution, *rest = result.text(Style()).split("\n\n")
-    assert "\n  SET reminded yes\n" in caution
-    assert "worker.php:7" in caution
-    assert "Warning" not in str(rest)
-    (write,) = result.data["repeated_writes"]
-    assert write["source"][0]["code"] == "$redis->set('reminded', 'yes');"
+def repeated_writes(worker):
+    result = explore(worker, setup=setup, check=serializable_outcome, pauses=0)
+    assert [doubt.reason for doubt in result.doubts] == [Reason.REPEATED_BRANCH], result
+    return list(result.blind_spots.repeated_paths[0].writes)
 
 
 @pytest.mark.parametrize(
@@ -67,26 +60,24 @@ def test_a_branch_that_both_workers_take_is_shown_first_with_its_line(php):
     ids=["refused", "other reply", "no branch", "cache fill", "divided batch"],
 )
 def test_no_branch_is_shown_unless_both_workers_win(php, code):
-    assert passing(php(code)).repeated_path is None
+    assert not passing(php(code)).blind_spots.repeated_paths
 
 
 @pytest.mark.parametrize("read", ["hKeys('sent')", "multi()->hLen('sent')->exec()"])
 def test_a_read_inside_the_branch_is_not_one_of_its_writes(php, read):
     branch = f"$redis->{read}; $redis->hMSet('sent', ['a' => 'b']);"
     code = f"if (!$redis->exists('sent')) {{ {branch} }}"
-    assert list(passing(php(code)).repeated_path.writes) == ["HMSET sent a b"]
+    assert repeated_writes(php(code)) == ["HMSET sent a b"]
 
 
 def test_ignored_data_is_no_branch(php):
     worker = php(REMIND + "$redis->incr('n');")
-    assert passing(worker, serializable_outcome.ignoring("reminded")).repeated_path is None
+    assert not passing(worker, serializable_outcome.ignoring("reminded")).blind_spots.repeated_paths
 
 
-@pytest.mark.parametrize("checks_again", [True, False])
-def test_a_lock_helps_only_if_the_worker_checks_again(php, checks_again):
-    code = LOCKED % ("!$redis->get('reminded')" if checks_again else "true")
-    path = passing(php(code)).repeated_path
-    assert (path and list(path.writes)) == (None if checks_again else ["SET reminded yes"])
+def test_a_lock_helps_only_if_the_worker_checks_again(php):
+    assert repeated_writes(php(LOCKED % "true")) == ["SET reminded yes"]
+    assert not passing(php(LOCKED % "!$redis->get('reminded')")).blind_spots.repeated_paths
 
 
 def test_the_keys_whose_ttl_was_not_compared_are_named(php):

@@ -34,11 +34,11 @@ def test_the_guide_can_be_followed_from_the_top(typed):  # noqa: F811
     assert typed(accept)[1] == 0
 
 
-def test_a_wrong_total_fails_only_if_output_is_compared(typed):  # noqa: F811
+def test_a_wrong_total_is_undecided_and_fails_if_output_is_compared(typed):  # noqa: F811
     Path("move.php").write_text(CONNECT + "$r->decrBy('a', 10); $r->incrBy('b', 10);")
     Path("total.php").write_text(CONNECT + "echo 'total ', array_sum($r->mGet(['a', 'b']));")
     command = ["explore", "A=php move.php", "B=php total.php", "--set=a=100"]
     output, code = typed(command)
-    assert code == 0 and "It was treated as a log" in output.out, output.out
+    assert code == 2 and "Reason: output_differs" in output.out, output.out
     output, code = typed([*command, "--output=compare"])
     assert code == 1 and output.out.splitlines(True)[0] in blocks("excuses.md", "text"), output.out

@@ -113,14 +113,17 @@ def test_the_command_shows_an_acquisition_that_is_not_atomic(php, tmp_path, caps
 
 
 @pytest.mark.needs("php", "virtual-time")
-def test_a_pass_shows_the_source_of_a_path_without_the_release(php, tmp_path, capsys):
+def test_a_path_without_the_release_is_undecided_and_shown_with_its_source(php, tmp_path, capsys):
     php("""$redis->set('k', $name, ['nx', 'ex' => 9]) or exit;
         $redis->exists('n') and exit;
         $redis->set('n', 1); $redis->del('k');""")
     options = ["--check=correct-lock", "--accept=plain-release:k", "--pauses=0"]
-    assert main(["explore", f"php {tmp_path / 'worker.php'}", *options]) == 0
-    report = capsys.readouterr().out
-    assert report.count("k is not always released") == 1 and "exists('n') and exit" in report
+    command = ["explore", f"php {tmp_path / 'worker.php'}", *options]
+    assert main(command) == 2
+    report = " ".join(capsys.readouterr().out.split())
+    assert report.count("can keep every worker out") == 1 and "exists('n') and exit" in report
+    assert "add --accept kept-lock:k." in report
+    assert main([*command, "--accept", "kept-lock:k"]) == 0
 
 
 @pytest.mark.needs("php", "virtual-time")

@@ -22,7 +22,8 @@ echo 'logged in at ', microtime(true), ' labkit: note the response has no newlin
     [("watch", "undecided"), ("compare", "violated"), ("ignore", "holds within bounds")],
 )
 def test_two_logins_with_a_single_use_code(php, output, verdict):
-    result = explore(php(LOG_IN, output=output), check=serializable_outcome, pauses=0)
+    worker = php(LOG_IN, output=output)
+    result = explore(worker, check=serializable_outcome, pauses=0, accept="repeated-write:used")
     assert result.verdict == verdict
     if output == "watch":
         assert 'worker B prints "logged in at #"' in str(result.cause)
@@ -85,10 +86,22 @@ def test_a_key_that_is_stored_again_with_another_response_is_not_a_cache(php):
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(
     ("printed", "workers"),
-    [("$redis->incr('n')", ()), ("$redis->incr('n'), ' of ', $redis->get('n')", ("A", "B"))],
+    [
+        ("$redis->incr('n')", ()),
+        ("$redis->incr('n') < $redis->get('n') ? 'overtaken' : 'latest'", ("A", "B")),
+    ],
     ids=["as-in-a-serial-run", "different"],
 )
 def test_a_passing_report_mentions_output_that_differs(php, printed, workers):
     result = explore(php(f"echo {printed};"), check=serializable_outcome, pauses=0)
     assert (result.verdict, result.uncompared_output) == ("holds within bounds", workers)
     assert ('use output="compare"' in str(result)) == bool(workers)
+
+
+@pytest.mark.needs("php")
+def test_a_usual_line_with_another_number_is_undecided_unless_output_is_ignored(php):
+    code = "echo $redis->incr('n'), ' of ', $redis->get('n');"
+    result = explore(php(code), check=serializable_outcome, pauses=0)
+    assert result.verdict == "undecided" and 'output="ignore"' in str(result.cause)
+    result = explore(php(code, output="ignore"), check=serializable_outcome, pauses=0)
+    assert result.verdict == "holds within bounds"

@@ -50,7 +50,7 @@ def explore_with_stub(shop, command, *options):
     arguments = [word.replace("python ", "/usr/bin/python3 ") for word in (*printed[2:], *options)]
     # The scheduler must start our wrapper, because the binary cannot find its libraries.
     search = shop.explore(*arguments, database=None, env=STORES | {"PHP_BINARY": "php"})
-    assert "not always released" not in search.report, search.report
+    assert "can keep every worker out" not in search.report, search.report
     return search
 
 

@@ -1,0 +1,155 @@
+"""The doubts that only external programs raise, and the options that dismiss them."""
+
+import json
+import re
+import shlex
+
+import pytest
+
+from locklab import assert_holds, serializable_outcome
+from locklab.__main__ import main
+
+pytestmark = pytest.mark.needs("php")
+
+REMIND = """if (!$redis->get('reminded')) {
+    $redis->set('reminded', 'yes');
+}"""
+RISK = "repeated-write:reminded"
+CHARGE = """
+$db = new PDO('mysql:host=' . getenv('DB_HOST') . ';port=' . getenv('DB_PORT') . ';dbname='
+    . getenv('DB_DATABASE'), getenv('DB_USERNAME'), getenv('DB_PASSWORD'));
+$post = fn ($key) => file_get_contents(getenv('API_URL'), false, stream_context_create(['http' => [
+    'method' => 'POST', 'header' => "Content-Type: text/plain\\r\\nIdempotency-Key: $key",
+    'content' => 'charge 7']]));
+if (!$db->query('SELECT paid FROM orders WHERE id = 7')->fetchColumn()) {
+    %s
+    $db->exec('UPDATE orders SET paid = 1 WHERE id = 7');
+}"""
+ASK = "file_get_contents(getenv('API_URL'));"
+ORDERS = "CREATE TABLE orders (id INT PRIMARY KEY, paid INT); INSERT INTO orders VALUES (7, 0);"
+
+
+@pytest.fixture
+def job(php, tmp_path, monkeypatch):
+    """Return a function that writes `worker.php` into the current folder."""
+    monkeypatch.chdir(tmp_path)
+    return php
+
+
+@pytest.fixture
+def check(capsys):
+    """Return a function that searches, and gives the exit code and the report or its JSON."""
+
+    def run(*options):
+        code = main(["explore", "php worker.php", "--pauses=0", *options])
+        output = capsys.readouterr().out
+        return code, json.loads(output) if "--json" in options else " ".join(output.split())
+
+    return run
+
+
+def offered(report):
+    """The last option after "Next:", which is the one for a correct program."""
+    return shlex.split(re.search(r"Next: .* add (--.*?)\. Reason", report)[1])
+
+
+def test_a_repeated_branch_is_undecided_until_its_risk_is_accepted(job, check):
+    job(REMIND)
+    code, report = check()
+    assert code == 2 and report.startswith("UNDECIDED: A and B can both take the branch")
+    assert report.count("worker.php:6 $redis->set('reminded', 'yes');") == 2
+    assert offered(report) == ["--accept", RISK]
+    code, report = check(*offered(report))
+    assert code == 0 and f"({RISK})" in report and "Warning" not in report
+
+
+def test_the_json_has_the_repeated_write_and_its_schedule(job, check):
+    job(REMIND)
+    _, data = check("--json")
+    assert (data["reason"]["code"], data["accepted"]) == ("repeated_branch", [])
+    assert data["doubtful_schedule"]
+    (write,) = data["repeated_writes"]
+    assert write["source"][0]["code"] == "$redis->set('reminded', 'yes');"
+
+
+def test_a_risk_that_matches_nothing_gets_a_warning(job, check):
+    job(REMIND)
+    options = "--accept", RISK, "--accept", "leftover:quota"
+    warning = 'The accepted risk "leftover:quota" matches nothing'
+    code, report = check(*options)
+    assert code == 0 and report.count(f"Warning: {warning}") == 1
+    _, data = check(*options, "--json")
+    assert data["accepted"] == [RISK]
+    assert [each.startswith(warning) for each in data["warnings"]] == [True]
+
+
+def test_a_misspelled_risk_dismisses_nothing_and_gets_a_warning(job, check):
+    job(REMIND)
+    code, report = check("--accept", "repeated-write:remind")
+    assert code == 2 and '"repeated-write:remind" matches nothing' in report
+
+
+@pytest.fixture
+def charge(job, check, tmp_path):
+    (tmp_path / "api.json").write_text("{}")
+    (tmp_path / "schema.sql").write_text(ORDERS)
+
+    def run(call, *options):
+        job(CHARGE % call)
+        return check("--dialect=mysql", "--sql=schema.sql", "--http=API_URL=api.json", *options)
+
+    return run
+
+
+@pytest.mark.needs("mysql")
+def test_a_charge_with_an_idempotency_key_passes_with_a_warning(charge):
+    code, report = charge("$post('order-7');")
+    assert code == 0 and report.count("Warning: A and B can both take the branch") == 1
+    assert "$db->exec('UPDATE orders SET paid = 1 WHERE id = 7');" in report
+    _, data = charge("$post('order-7');", "--json")
+    assert [each["command"].split()[0] for each in data["repeated_writes"]] == ["UPDATE"]
+
+
+@pytest.mark.needs("mysql")
+@pytest.mark.parametrize(
+    ("call", "code", "phrase"),
+    [('$post("order-7-$name");', 1, "happened twice"), (ASK, 2, "Reason: repeated_branch")],
+    ids=["keys differ", "no visible effect"],
+)
+def test_a_charge_is_exempt_only_if_its_key_discards_the_repeat(charge, call, code, phrase):
+    actual, report = charge(call)
+    assert actual == code and phrase in report, report
+
+
+def test_a_wrong_total_is_undecided_until_the_output_is_called_a_log_or_a_result(job, check):
+    job("""if ($name === 'B') { exit('total ' . array_sum($redis->mGet(['a', 'b']))); }
+        $redis->decrBy('a', 10); $redis->incrBy('b', 10);""")
+    code, report = check("--set=a=100")
+    assert code == 2 and 'prints "total 90" instead of "total 100"' in report
+    assert check("--set=a=100", *offered(report))[0] == 0
+    assert check("--set=a=100", "--output=compare")[0] == 1
+
+
+def test_workers_that_divide_a_batch_may_print_other_counts(job, check):
+    job("""$ship = fn ($order) => (int) ($redis->getSet($order, 'shipped') === 'paid');
+        echo 'shipped ', $ship('order:1') + $ship('order:2'), ' orders';""")
+    assert check("--set=order:1=paid", "--set=order:2=paid")[0] == 0
+
+
+@pytest.mark.parametrize(
+    ("as_text", "arguments"),
+    [
+        (True, {}),
+        (False, {"setup": lambda lab: lab.redis.set("other", 1)}),
+        (False, {"check": serializable_outcome.ignoring("reminded:log")}),
+    ],
+    ids=["text", "setup function", "Python invariant"],
+)
+@pytest.mark.parametrize("accept", [RISK, [RISK]], ids=["one", "list"])
+def test_assert_holds_accepts_a_risk(job, as_text, arguments, accept):
+    program = job(REMIND)
+    worker = "php worker.php" if as_text else program
+    with pytest.raises(AssertionError, match=RISK):
+        assert_holds(worker, pauses=0, **arguments)
+    result = assert_holds(worker, pauses=0, accept=accept, **arguments)
+    assert list(map(str, result.accepted)) == [RISK]
