@@ -41,11 +41,12 @@ needs_libraries = pytest.mark.needs("current-php", "virtual-time")
 def check(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("locklab.engine.invariants.locks.waits.MAX_ATTEMPTS", 50)
+    monkeypatch.setattr("locklab.engine.invariants.locks.waits._TO_THE_END_MAX", 200)
 
-    def run(source):
+    def run(source, *options):
         (tmp_path / "job").write_text(source)
         command = shlex.join(["php" if source.startswith(PHP) else sys.executable, "job"])
-        main(["explore", command, "--check", "correct-lock", "--pauses", "0"])
+        main(["explore", command, "--check", "correct-lock", "--pauses", "0", *options])
         return capsys.readouterr().out
 
     return run
@@ -54,9 +55,10 @@ def check(tmp_path, monkeypatch, capsys):
 @pytest.mark.repeat
 @needs_libraries
 @pytest.mark.parametrize("source", [PHP + SYMFONY, REDIS_PY], ids=["Symfony", "redis-py"])
-def test_a_librarys_unlimited_wait_holds(check, source):
+def test_a_librarys_unlimited_wait_is_undecided_until_it_is_accepted(check, source):
     report = " ".join(check(source).split())
-    assert "PASSED" in report and "followed for 50 attempts" in report
+    assert report.startswith("UNDECIDED") and "add --accept long-wait:k." in report
+    assert check(source, "--accept", "long-wait:k").startswith("PASSED")
 
 
 @pytest.mark.repeat
