@@ -25,10 +25,10 @@ INCONCLUSIVE = Status("?", "UNDECIDED", "#bf8700")
 
 
 def label(word: str, headline: str) -> str:
-    """Return the status with its punctuation. A pass and its condition form one sentence."""
+    """Return the status with its punctuation. A pass and its scope form one sentence."""
     if word == PASSED.word and headline.startswith("within bounds"):
         return word
-    return f"{word}," if word == PASSED.word and headline.startswith("if ") else f"{word}:"
+    return f"{word}:"
 
 
 def result_html(

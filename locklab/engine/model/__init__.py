@@ -17,7 +17,7 @@ verdict       verdicts, doubts, and the reasons why a search stops early
 violations    the facts that a violation states, as fields
 reasons       the code and the sentences of each reason for "undecided"
 doubts        which of several doubts are worth reporting
-leftovers     what a refused worker has left behind, as the condition of a pass
+leftovers     what a refused worker has left behind, and the words for it
 timestamps    lease deadlines that are stored as values instead of TTLs
 symfony_entries the times that Symfony Cache packs into an entry
 session_keys  the keys in which two stored sessions differ

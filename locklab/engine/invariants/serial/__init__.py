@@ -15,7 +15,7 @@ expired_sessions recognizes a request that has replaced its expired session
 middleware       recognizes the session and the throttle of a request that was refused
 private_middleware  finds the session and the throttle by call stack, and tests what they carry
 shared_middleware   leaves their state out of one comparison
-leftovers        finds what a refused worker leaves behind, on which a pass then depends
+leftovers        finds what a refused worker leaves behind, which the user must judge
 uncompared       lists the stored data that a pass could not see
 agreement        records which tables and keys agree with a serial execution, for the report
 net_changes      tracks what each worker has changed, for the serializability check
