@@ -25,7 +25,7 @@ def cache_aside(old, new, in_hash=False, ttl=None, locked=False):
 
     def writer(me):
         if locked and not me.redis.set("lock", me.token(), nx=True):
-            return
+            raise TimeoutError
         me.shared.db.execute("UPDATE item SET stock = ?", new)
         me.redis.delete("cache:1", "lock")
 
@@ -50,7 +50,10 @@ def test_a_counter_that_was_reset_equals_an_absent_one():
         else:
             me.redis.decr(f"used:{me.name}")
 
-    assert explore(worker, check=serializable).verdict == "holds within bounds"
+    assert (
+        explore(worker, check=serializable, accept="skipped-work:*").verdict
+        == "holds within bounds"
+    )
 
 
 def test_a_zero_in_a_key_with_a_generated_id_does_not_prevent_renaming():

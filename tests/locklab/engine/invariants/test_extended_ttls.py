@@ -123,5 +123,9 @@ def test_an_extension_under_a_lock_holds_although_the_ttl_is_rounded(pauses):
 
 
 def test_a_refused_worker_may_have_renewed_a_ttl():
-    result = explore(renew_before_a_refusal, check=serializable_outcome, setup=setup_pass, pauses=0)
+    options = {"check": serializable_outcome, "setup": setup_pass, "pauses": 0}
+    assert explore(renew_before_a_refusal, **options).cause.retry_with == {
+        "accept": ("leftover:pass",)
+    }
+    result = explore(renew_before_a_refusal, **options, accept="leftover:pass")
     assert result.verdict == Verdict.HOLDS

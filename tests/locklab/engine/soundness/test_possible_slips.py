@@ -1,4 +1,4 @@
-"""What is usually a slip in a model keeps its verdict, but a pass begins with that condition."""
+"""What is usually a slip in a model makes a pass undecided, and is a note below a failure."""
 
 from html import escape
 
@@ -9,11 +9,12 @@ from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
 from locklab.engine.model.possible_slips import OnlyLocksChanged, TruthTest
 from locklab.engine.model.sql_errors import SqlError
+from locklab.engine.model.verdict import Reason
 from locklab.stores import mariadb, postgres, sqlite
 from locklab.stores.sql_commands import Result
 
-HOLDS = "holds within bounds"
 PLAIN = "PASSED: the invariant holds within bounds."
+DOUBT = "UNDECIDED: The model may never reach the race, because"
 SCHEMA = (
     "CREATE TABLE users (id INT PRIMARY KEY)",
     "CREATE TABLE seats (seat INT PRIMARY KEY, user_id INT NOT NULL CHECK (user_id > 0),"
@@ -101,11 +102,11 @@ def with_or(me):
         (with_or, 'me.redis.incr("n", (found or None).rowcount + 1)'),
     ],
 )
-def test_a_pass_begins_with_the_line_that_tests_a_result(worker, line):
+def test_the_report_begins_with_the_line_that_tests_a_result(worker, line):
     result = search(worker, check=lambda lab: None if lab.redis.get("n") == "2" else "false")
-    condition = f"if you intend that the result of execute() is always true in `{line}`."
-    assert (result.verdict, first_line(result)) == (HOLDS, f"PASSED, {condition}")
-    assert f"PASSED,</strong> {escape(condition)}<br>" in result._repr_html_()
+    clause = f"the result of execute() is always true in `{line}`."
+    assert first_line(result).startswith(f"{DOUBT} {clause} To see")
+    assert escape(clause) in result._repr_html_()
     assert str(result).count("test its .rowcount") == 1
 
 
@@ -128,7 +129,7 @@ def test_a_failure_has_it_under_its_headline():
 
 def test_it_is_reported_even_if_the_source_is_unknown():
     worker = eval("lambda me: me.shared.db.execute('SELECT 1') and me.redis.incr('n')")
-    assert first_line(search(worker)).endswith("execute() is always true.")
+    assert "execute() is always true. " in first_line(search(worker))
 
 
 def test_a_library_may_test_a_result_and_so_may_code_outside_a_search():
@@ -138,13 +139,13 @@ def test_a_library_may_test_a_result_and_so_may_code_outside_a_search():
     assert Result()
 
 
-def test_a_lock_keeps_its_own_conclusion_after_the_condition():
-    result = search(locked(with_if), check=correct_lock)
-    assert first_line(result).startswith("PASSED, if you intend that the result")
-    assert "\nOtherwise: lock keeps the workers apart" in str(result)
+def test_a_lock_keeps_its_own_conclusion_once_the_slip_is_accepted():
+    assert first_line(search(locked(with_if), check=correct_lock)).startswith(f"{DOUBT} the result")
+    result = search(locked(with_if), check=correct_lock, accept="model:truth-test")
+    assert first_line(result).startswith("PASSED: lock keeps the workers apart")
 
 
-def test_a_leftover_is_a_further_condition():
+def test_a_leftover_is_a_further_doubt():
     def counting(me):
         me.redis.incr("attempts")
         if not me.redis.set("lock", 1, nx=True, ex=10):
@@ -153,9 +154,10 @@ def test_a_leftover_is_a_further_condition():
             me.redis.incr("n")
         me.redis.delete("lock")
 
-    assert first_line(search(counting, check=serializable_outcome)).endswith(
-        "`, and if it is harmless that a refused worker has already incremented attempts."
-    )
+    result = search(counting, check=serializable_outcome)
+    assert {each.reason for each in result.doubts} == {Reason.LEFTOVER, Reason.POSSIBLE_SLIP}
+    assert "accept=['leftover:attempts']" in str(result)
+    assert "accept=['model:truth-test']" in str(result)
 
 
 # -- A worker violates a constraint even when it runs alone ----------------------------------------
@@ -164,11 +166,11 @@ def test_a_leftover_is_a_further_condition():
 @pytest.mark.parametrize("database", DATABASES)
 def test_a_violation_when_alone_is_named_even_if_it_is_caught(database):
     result = search(lambda me: sell(me, {"A": 7, "B": None}[me.name]), database)
-    assert first_line(result) == (
-        "PASSED, if you intend that worker B violates a constraint in "
+    assert first_line(result).startswith(
+        f"{DOUBT} worker B violates a constraint in "
         "`me.shared.db.execute(SELL, user_id)` even when it runs alone."
     )
-    assert "user_id" in str(result).splitlines()[1].partition("The database reported: ")[2]
+    assert "user_id" in str(result).partition("The database reported: ")[2]
 
 
 def test_it_is_also_found_after_a_sleep_and_if_it_ends_the_worker():
@@ -178,7 +180,7 @@ def test_it_is_also_found_after_a_sleep_and_if_it_ends_the_worker():
             me.shared.db.execute(SELL, {"A": 7, "B": -1}[me.name])
 
     result = search(locked(sell_if_free))
-    assert result.verdict == HOLDS
+    assert result.cause.reason is Reason.POSSIBLE_SLIP
     assert [each.workers for each in result.possible_slips] == [("B",)]
 
 
@@ -188,7 +190,7 @@ def test_workers_that_violate_a_constraint_in_one_line_share_a_clause():
         sell(me, None)
 
     result = search(sell_to_nobody, check=lambda lab: None)
-    assert "that each of the workers A and B violates a constraint in `" in first_line(result)
+    assert "because each of the workers A and B violates a constraint in `" in first_line(result)
     assert str(result).count("The database reported") == 1
 
 
@@ -220,11 +222,10 @@ def test_another_error_is_no_violation():
 
 
 @pytest.mark.parametrize("ttl", [10, None])
-def test_workers_that_change_only_their_lock_get_no_plain_pass(ttl):
+def test_workers_that_change_only_their_lock_get_no_pass(ttl):
     result = search(locked(lambda me: print(only_look(me)), ttl))
-    assert (result.verdict, first_line(result)) == (
-        HOLDS,
-        "PASSED, if you intend that the workers change nothing but their lock `lock`.",
+    assert first_line(result).startswith(
+        f"{DOUBT} the workers change nothing but their lock `lock`."
     )
 
 
@@ -263,13 +264,13 @@ def test_an_external_program_is_no_model():
     assert first_line(result) == PLAIN, result
 
 
-def test_several_conditions_share_the_first_sentence():
+def test_several_slips_are_all_named_and_share_one_option():
     result = search(locked(lambda me: me.shared.db.execute(FIND) or sell(me)))
-    assert first_line(result).endswith(
-        "`, and that the workers change nothing but their lock `lock`."
-    )
+    assert "the result of execute() is always true" in first_line(result)
+    assert "the workers change nothing but their lock `lock`." in str(result)
+    assert "accept=['model:no-change', 'model:truth-test']" in str(result)
 
 
 def test_a_lock_that_is_left_to_expire_counts_too():
     result = search(lambda me: locked(only_look)(me) or me.redis.set("daily", 1, nx=True, ex=60))
-    assert first_line(result).endswith("nothing but their locks `daily` and `lock`.")
+    assert "nothing but their locks `daily` and `lock`." in first_line(result)

@@ -8,7 +8,7 @@ from locklab import correct_lock, explore
 from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
 from locklab.engine.invariants.locks.findings import Flaw
-from locklab.engine.model.verdict import Verdict
+from locklab.engine.model.verdict import Reason, Verdict
 from tests.locklab.engine.invariants.locks.workers import (
     acquire,
     correct,
@@ -46,20 +46,20 @@ def fill_or_throw(me):
 def test_a_path_without_the_release_is_shown(worker, ending):
     result = explore(worker, check=correct_lock, pauses=0)
     text = " ".join(str(result).split())
-    assert result.verdict is Verdict.HOLDS, result
-    assert "k is not always released" in text and f"still held it when it {ending}" in text
-    assert "NX EX 60 -> OK EXISTS report -> 1" in text
+    assert result.cause.reason is Reason.LOCK_NOT_RELEASED, result
+    assert f"still held it when it {ending}" in text and "accept=['kept-lock:k']" in text
+    assert "EXISTS report" in str(result.cause.trace) and "To see it again" in text
 
 
 @pytest.mark.parametrize(
     "refused, verdict",
-    [(lambda me: None, Verdict.HOLDS), (fill, Verdict.VIOLATED), (len, Verdict.UNDECIDED)],
+    [(lambda me: None, Verdict.UNDECIDED), (fill, Verdict.VIOLATED), (len, Verdict.UNDECIDED)],
 )
-def test_every_verdict_has_the_warning_once(refused, verdict):
+def test_every_report_mentions_it_once(refused, verdict):
     result = explore(correct(fill_or_throw, refused), check=correct_lock, pauses=0)
     assert result.verdict is verdict
     for text in str(result), render_exploration(result).text(Style()):
-        assert text.count("k is not always released") == 1
+        assert " ".join(text.split()).count("can keep every worker out") == 1
 
 
 def test_a_failure_names_a_lock_that_no_serial_run_releases():

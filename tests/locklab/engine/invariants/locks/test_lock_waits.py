@@ -13,6 +13,7 @@ from locklab.engine.search.waiters import SKIPPED_PAUSES
 pytestmark = pytest.mark.slow(portable=True)
 
 RELEASE = 'return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1]) or 0'
+ENDLESS = "long-wait:k"
 
 
 def waiter(sleep=0.1, attempts=math.inf, seconds=math.inf, work_s=0, goes_on=False, script=RELEASE):
@@ -39,6 +40,7 @@ def waiter(sleep=0.1, attempts=math.inf, seconds=math.inf, work_s=0, goes_on=Fal
 @pytest.fixture
 def few_attempts(monkeypatch):
     monkeypatch.setattr("locklab.engine.invariants.locks.waits.MAX_ATTEMPTS", 50)
+    monkeypatch.setattr("locklab.engine.invariants.locks.waits._TO_THE_END_MAX", 200)
 
 
 @pytest.fixture
@@ -65,14 +67,14 @@ def assert_fails_and_replays(worker):
     assert replay(worker, found.schedule, check=correct_lock, deadline=deadlines).broken
 
 
-def test_an_unlimited_wait_holds_and_states_its_bounds(few_attempts, searches):
-    warnings = warnings_of_pass(waiter(work_s=2))
+def test_an_accepted_unlimited_wait_holds_and_states_its_bounds(few_attempts, searches):
+    warnings = warnings_of_pass(waiter(work_s=2), accept=ENDLESS)
     assert "followed for 50 attempts" in warnings and SKIPPED_PAUSES in warnings
     assert searches[0].is_complete and searches[0].waits == {"A": None, "B": None}
 
 
 def test_polls_do_not_count_towards_the_step_limit(few_attempts):
-    warnings_of_pass(waiter(work_s=3), pauses=0, moves_max=30)
+    warnings_of_pass(waiter(work_s=3), pauses=0, moves_max=30, accept=ENDLESS)
 
 
 @pytest.mark.sample(1)
@@ -97,8 +99,20 @@ def test_working_after_giving_up_fails(sleep, limit, few_attempts):
     assert_fails_and_replays(waiter(sleep, goes_on=True, work_s=1, **limit))
 
 
+def test_a_wait_goes_on_if_that_reaches_the_end_of_the_lease(few_attempts):
+    assert_fails_and_replays(waiter(sleep=2, attempts=120, goes_on=True))
+    assert "followed for" not in warnings_of_pass(waiter(sleep=2), pauses=0)
+
+
+@pytest.mark.parametrize("limit", [{}, {"attempts": 120, "goes_on": True}])
+def test_otherwise_a_wait_without_a_known_limit_is_undecided(limit, few_attempts):
+    result = explore(waiter(sleep=1, **limit), check=correct_lock, pauses=0)
+    assert result.cause.reason is Reason.WAIT_UNFINISHED
+    assert f"If it never gives up, add accept=[{ENDLESS!r}]" in str(result)
+
+
 @pytest.mark.repeat
-@pytest.mark.parametrize("attempts", [100, 600, 1_000])
+@pytest.mark.parametrize("attempts", [100, 600, 1_000, 2_900])
 def test_the_usual_counts_are_reached(attempts):
     assert_fails_and_replays(waiter(attempts=attempts, goes_on=True))
 
@@ -108,7 +122,8 @@ def test_the_usual_counts_are_reached(attempts):
 @pytest.mark.parametrize("pauses, work_s", [(0, 2), (1, 0)])
 def test_a_waiter_that_never_sleeps_is_named(pauses, work_s, reductions, few_attempts):
     worker = waiter(sleep=0, work_s=work_s)
-    assert "never sleeps" in warnings_of_pass(worker, pauses=pauses, reductions=reductions)
+    warnings = warnings_of_pass(worker, pauses=pauses, reductions=reductions, accept=ENDLESS)
+    assert "never sleeps" in warnings
 
 
 def test_a_waiter_that_never_sleeps_hides_no_mistake(few_attempts):
@@ -136,6 +151,7 @@ def test_a_waiter_may_give_up_only_after_a_certain_step_of_the_holder(few_attemp
 
 def test_a_wait_that_cannot_be_followed_is_undecided(monkeypatch, searches):
     monkeypatch.setattr("locklab.engine.invariants.locks.waits.MAX_ATTEMPTS", 3)
+    monkeypatch.setattr("locklab.engine.invariants.locks.waits._TO_THE_END_MAX", 12)
     assert explore(waiter(), check=correct_lock, pauses=0).cause.reason is Reason.WAIT_UNFINISHED
     assert not searches[0].is_complete
 
@@ -145,6 +161,6 @@ def test_a_long_wait_does_not_replay_the_worker_for_each_attempt(few_attempts, s
         with me.redis.lock("k", timeout=300):
             me.redis.eval('return redis.call("INCR", KEYS[1])', 1, "n")
 
-    warnings_of_pass(worker, pauses=0)
+    warnings_of_pass(worker, pauses=0, accept=ENDLESS)
     tree = searches[0].space.reply_tree
     assert tree.runs < len(tree.nodes) / 2

@@ -190,7 +190,10 @@ def test_a_record_of_each_attempt_is_undecided_until_it_is_ignored():
         lab.shared.db = sqlite("CREATE TABLE runs (status TEXT)")
 
     def record(status):
-        return lambda me: me.shared.db.execute(f"INSERT INTO runs VALUES ('{status}')") and None
+        def insert(me):
+            me.shared.db.execute(f"INSERT INTO runs VALUES ('{status}')")
+
+        return insert
 
     worker = correct(count, record("skipped"), after=record("done"))
     assert check(worker, setup=setup).cause.retry_with == {"ignore": ("runs",)}
@@ -555,14 +558,15 @@ def test_the_headline_has_the_shortest_ttl_under_which_the_holder_works():
     assert "its TTL of 300 s" in passes(correct(lambda me: extend(me) or fill(me)))
 
 
-def test_a_release_that_never_matches_is_the_first_warning():
+def test_a_release_that_never_matches_is_undecided():
     def worker(me):
         if acquire(me):
             fill(me)
             if me.redis.get("k") == object():
                 me.redis.delete("k")
 
-    assert "of 60 s. Warning: k is never released" in passes(worker)
+    assert "no holder's release succeeds" in check(worker).cause.problem
+    assert "(kept-lock:k)" in passes(worker, accept="kept-lock:k")
 
 
 @pytest.mark.parametrize("host, warns", [("Web-1.example.com", True), ("web-10", False)])

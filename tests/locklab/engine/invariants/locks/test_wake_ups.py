@@ -186,10 +186,22 @@ def loses_the_wake_up(timeout):
 
 
 @pytest.mark.parametrize("invariant", [correct_lock, serializable_outcome])
-def test_a_missed_wake_up_is_a_warning_with_the_length_of_the_wait(invariant):
+def test_a_missed_wake_up_is_undecided_with_the_length_of_the_wait(invariant):
     result = check(loses_the_wake_up(50), invariant)
-    assert result.verdict is Verdict.HOLDS, result
+    assert result.cause.reason is Reason.MISSED_WAKE_UP, result
     assert "can sleep for 50 s in BLPOP signal although k is free" in " ".join(str(result).split())
+
+
+def test_the_printed_option_accepts_a_missed_wake_up():
+    assert "accept=['long-wait:k']" in str(check(loses_the_wake_up(2), serializable_outcome))
+    result = check(loses_the_wake_up(2), serializable_outcome, accept="long-wait:k")
+    assert result.verdict is Verdict.HOLDS and "(long-wait:k)" in str(result)
+
+
+def test_a_missed_wake_up_that_costs_only_one_poll_is_a_warning():
+    result = check(loses_the_wake_up(1), serializable_outcome)
+    assert result.verdict is Verdict.HOLDS, result
+    assert "Warning: A waiter can sleep for 1 s" in str(result)
 
 
 @pytest.mark.parametrize("invariant", [correct_lock, serializable_outcome])

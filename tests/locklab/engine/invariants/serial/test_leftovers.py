@@ -1,8 +1,9 @@
-"""A pass that depends on what a refused worker leaves behind begins with that condition."""
+"""What a refused worker leaves behind is undecided, until the user accepts or forbids it."""
 
 import pytest
 
 from locklab import LabkitError, correct_lock, explore, mutual_exclusion, serializable_outcome
+from locklab.engine.model.verdict import Reason
 from locklab.engine.report import HOLDS
 from locklab.stores import sqlite
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
@@ -72,24 +73,35 @@ def paid_after_the_refusal(me):
     [
         (quota, serializable_outcome, "incremented quota"),
         (quota_beside_a_fill, serializable_outcome, "incremented quota"),
-        (seat_held, serializable_outcome, "written hold:A or hold:B"),
-        (first_lock_kept, serializable_outcome, "acquired and kept lock:A or lock:B"),
-        (access_renewed, serializable_outcome, "changed the TTL of premium:A or premium:B"),
-        (paid_after_the_refusal, correct_lock, "written order:A or order:B"),
+        (seat_held, serializable_outcome, "written hold:"),
+        (first_lock_kept, serializable_outcome, "acquired and kept lock:"),
+        (access_renewed, serializable_outcome, "changed the TTL of premium:"),
     ],
 )
-def test_the_condition_leads_and_each_option_settles_it(worker, invariant, deed):
+def test_the_doubt_leads_and_each_option_settles_it(worker, invariant, deed):
     result = check(worker, invariant)
     keys = [each.pattern for each in result.blind_spots.leftovers]
-    headline, forbid, ignore = str(result).splitlines()[:3]
-    assert headline == f"PASSED, if it is harmless that a refused worker has already {deed}."
-    assert f".forbidding_leftover({keys[0]!r}" in forbid
-    assert "hides any race" in ignore
-    assert not {*keys, "settings"} & set(result.compared)
+    risks = [f"leftover:{key}" for key in keys]
+    assert result.cause.reason is Reason.LEFTOVER
+    assert f"a refused worker has already {deed}" in str(result).splitlines()[0]
+    assert f"accept={risks}" in str(result) and ".ignoring" not in str(result)
+
+    accepted = check(worker, invariant, accept=risks)
+    assert accepted.verdict == HOLDS
+    assert not {*keys, "settings"} & set(accepted.compared)
 
     failure = check(worker, invariant.forbidding_leftover(*keys)).counterexample
     assert "was refused, but has" in failure.reason
     assert str(check(worker, invariant.ignoring(*keys))).startswith("PASSED: ")
+
+
+def test_what_only_a_refusal_writes_is_a_warning_unless_it_is_forbidden():
+    result = check(paid_after_the_refusal, correct_lock)
+    keys = [each.pattern for each in result.blind_spots.leftovers]
+    assert (result.verdict, keys) == (HOLDS, ["order:A", "order:B"])
+    assert "Warning: In one schedule, a refused worker has already written order:A." in str(result)
+    failure = check(paid_after_the_refusal, correct_lock.forbidding_leftover(*keys)).counterexample
+    assert "was refused, but has" in failure.reason
 
 
 def test_undoing_the_write_passes_with_the_option():
@@ -109,7 +121,11 @@ def test_undoing_the_write_passes_with_the_option():
 )
 def test_a_pattern_that_matches_no_written_key_gets_a_warning(invariant, pattern, correction):
     forbidding = invariant.forbidding_leftover(pattern, "total")
-    result = check(lambda me: me.redis.incr("shop-quota:1") and locked(me), forbidding)
+    result = check(
+        lambda me: me.redis.incr("shop-quota:1") and locked(me),
+        forbidding,
+        accept="leftover:shop-*",
+    )
     assert (result.verdict, result.unmatched_leftovers) == (HOLDS, ((pattern, correction),))
     warning = str(result).splitlines()[1]
     assert warning.startswith("Warning: ")
@@ -160,7 +176,7 @@ def test_the_replay_line_has_the_option():
 def test_a_crash_may_leave_its_lock_but_not_a_count():
     assert str(check(locked, faults="!")).startswith("PASSED: ")
     result = check(lambda me: me.redis.incr("quota") and me.redis.incrby("total", 10), faults="!")
-    assert "that a crashed worker has already incremented quota." in str(result).splitlines()[0]
+    assert "a crashed worker has already incremented quota," in str(result).splitlines()[0]
 
 
 @pytest.mark.parametrize("invariant, key", [(mutual_exclusion, "quota"), (correct_lock, "")])

@@ -85,6 +85,8 @@ PRIVATE = {
     "hash": fields("entries:{}"),
     "NX": lambda me: me.redis.set(f"entries:{me.name}", "on", nx=True, ex=3600),
 }
+#: A fill of the worker's own key looks like a hold on a seat, and makes its work differ.
+OWN_FILLS = "leftover:entries:*", "skipped-work:*"
 FILLS = {
     "copy": copy_balance,
     "shared string": string("entries"),
@@ -108,7 +110,7 @@ MARKERS = PRIVATE | {
 @both_checks
 @pytest.mark.parametrize("name", FILLS)
 def test_a_cache_fill_is_disregarded_and_named(name, check):
-    result = checked(check, FILLS[name])
+    result = checked(check, FILLS[name], accept=OWN_FILLS if name == "copy" else ())
     assert result.verdict == HOLDS, str(result)
     assert any("entries" in each for each in result.blind_spots.uncompared)
     assert "its retry still does the work" in " ".join(str(result).split())
@@ -133,7 +135,7 @@ def test_a_status_that_follows_a_read_is_no_fill():
 
 @pytest.mark.slow
 def test_correct_lock_tells_a_fill_from_a_marker():
-    assert checked(correct_lock, copy_balance).verdict == HOLDS
+    assert checked(correct_lock, copy_balance, accept=OWN_FILLS).verdict == HOLDS
     assert checked(correct_lock, copy_balance, stops=True).counterexample
 
 
@@ -143,7 +145,7 @@ def test_a_cache_fill_passes_with_other_bounds(bounds):
     def work(me, _):
         me.redis.incrby("total", 5)
 
-    result = checked(serializable_outcome, copy_balance, work, **bounds)
+    result = checked(serializable_outcome, copy_balance, work, accept=OWN_FILLS, **bounds)
     assert result.verdict == HOLDS, str(result)
 
 
@@ -215,9 +217,14 @@ def test_a_lost_update_by_a_refused_worker_fails():
 
 
 def test_a_worker_may_count_its_own_attempts():
-    result = checked(serializable_outcome, lambda me: me.redis.incr(me.name) < 5, stops=True)
-    assert result.verdict == HOLDS
-    assert "a refused worker has already incremented A or B." in str(result)
+    def is_allowed(me):
+        return me.redis.incr(me.name) < 5
+
+    result = checked(serializable_outcome, is_allowed, stops=True)
+    assert "a refused worker has already incremented " in str(result)
+    risks = [risk for doubt in result.doubts for risk in doubt.retry_with["accept"]]
+    assert sorted(risks) == ["leftover:A", "leftover:B", "skipped-work:A", "skipped-work:B"]
+    assert checked(serializable_outcome, is_allowed, stops=True, accept=risks).verdict == HOLDS
 
 
 def test_a_counter_under_the_lock_is_not_disregarded():
