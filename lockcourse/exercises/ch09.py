@@ -53,6 +53,8 @@ def checkout(
         try:
             credit, version = db.execute("SELECT credit, version FROM customers").rows[0]
             if credit < minimum_credit:
+                # If only the lock changed, the checker would catch this mutant for the learner.
+                me.redis.incr("rejected")
                 return False
             sql = "UPDATE customers SET credit = ?, version = version + 1 WHERE id = 1"
             if check_version:

@@ -227,9 +227,11 @@ class Criterion:
         doubt = result.probe_doubt
         if doubt and doubt.reason is Reason.LEASE_OUTLASTED and doubt.schedule:
             # That schedule needs a late start, for which a grader has a criterion of its own.
-            others = tuple(each for each in result.other_doubts if each != doubt)
-            return replace(result, probe_doubt=next(iter(others), None), other_doubts=others)
-        return result
+            return _without(doubt, result)
+        # A correct answer may expect a duplicate key, and the learner cannot accept a risk. If a
+        # slip keeps the answer from doing its work, the grader's own invariants notice that.
+        slip = next((each for each in result.doubts if each.reason is Reason.POSSIBLE_SLIP), None)
+        return _without(slip, result) if slip else result
 
     def failure(self, exploration: Exploration) -> Mark | None:
         """Return a failing mark, or None if the exploration meets the criterion."""
@@ -255,6 +257,11 @@ class Criterion:
                 explanation = f"{self.feedback}\n{explanation}"
             return Mark(False, endless or hint or explanation)
         return None
+
+
+def _without(doubt: Doubt, result: Exploration) -> Exploration:
+    others = tuple(each for each in result.other_doubts if each != doubt)
+    return replace(result, probe_doubt=next(iter(others), None), other_doubts=others)
 
 
 def _error_in_normal_run(exploration: Exploration) -> str:

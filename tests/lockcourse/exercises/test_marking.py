@@ -7,10 +7,11 @@ import signal
 
 import pytest
 
-from labkit import assert_holds, explore, replay, serializable
+from labkit import assert_holds, explore, replay, serializable, serializable_outcome
 from lockcourse.exercises import ch03, ch09, running
 from lockcourse.exercises.marking import Criterion, mark_fix
 from locklab.drawing.embedding import picture
+from locklab.stores import sqlite
 
 
 def grade(answer, pauses=0):
@@ -33,6 +34,34 @@ def divide(me):
 def visible(mark):
     """The HTML that needs no click."""
     return re.sub(r"<details>.*?</details>", "", mark._repr_html_(), flags=re.DOTALL)
+
+
+def test_an_answer_may_expect_a_duplicate_key():
+    def setup(lab):
+        lab.shared.db = sqlite("CREATE TABLE seen (id INT UNIQUE)", "INSERT INTO seen VALUES (1)")
+
+    def answer(me):
+        me.redis.incr("deliveries")
+        with contextlib.suppress(me.shared.db.IntegrityError):
+            me.shared.db.execute("INSERT INTO seen VALUES (1)")
+
+    bounds = {"setup": setup, "check": lambda lab: None, "pauses": 0}
+    assert explore(answer, **bounds).verdict == "undecided"
+    assert mark_fix(answer, [Criterion("It fails.", bounds)], "Good.").solved
+
+
+def test_a_mark_offers_no_option_of_the_checker():
+    def answer(me):
+        me.redis.incr("credits")
+        if not me.redis.set("lock", 1, nx=True, ex=10):
+            return "busy"
+        count(me)
+        me.redis.delete("lock")
+
+    criterion = Criterion("It fails.", {"check": serializable_outcome, "pauses": 0})
+    mark = mark_fix(answer, [criterion], "Good.")
+    assert not mark.solved and "has already incremented credits" in mark.sentence
+    assert "accept" not in repr(mark)
 
 
 def test_a_failed_mark_shows_a_timeline_without_a_click():
