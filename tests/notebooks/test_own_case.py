@@ -129,10 +129,11 @@ def test_a_time_that_the_worker_read_before_its_pause_hides_the_race(choice):
 
 
 @on_each_database
-def test_a_limit_on_the_time_at_the_end_hides_the_race(choice):
+def test_a_limit_on_the_time_at_the_end_is_undecided_because_it_hides_the_race(choice):
     def one_code_at_first(lab):
         if lab.now_ms < 60_000 and lab.shared.db.execute("SELECT id FROM codes").rowcount > 1:
             return "two codes"
 
     model = one_code_a_minute(choice) | {"check": one_code_at_first}
-    assert explore(send_code, **model).verdict == HOLDS
+    assert explore(send_code, **model).cause.reason == "end_time_excuses"
+    assert explore(send_code, **model, accept="model:now_ms").verdict == HOLDS

@@ -153,6 +153,7 @@ def test_an_invariant_fails_for_the_buggy_worker_and_holds_for_the_correct_one(
 ):
     broken = explore(breaker, check=rule, setup=stores).counterexample
     assert (str(broken.schedule), broken.reason) == (schedule, sentence)
-    kept = explore(keeper, check=rule, setup=stores)
+    # The toys about a lost lease leave the shared setup's rows alone.
+    kept = explore(keeper, check=rule, setup=stores, accept="model:no-change")
     assert kept.verdict == "holds within bounds"
     assert kept.schedules > 1
