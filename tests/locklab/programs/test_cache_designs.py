@@ -127,11 +127,11 @@ def test_the_manuals_command_judges_each_design(tmp_path, monkeypatch, capsys, l
         (
             "$redis->set('report', $fetch())",
             ["--output=ignore"],
-            0,
-            "for a stampede with correct-lock",
+            2,
+            "--accept repeated-write:report",
         ),
     ],
-    ids=["a-file-lock-is-undecided", "a-default-pass-points-to-correct-lock"],
+    ids=["a-file-lock-is-undecided", "a-fill-without-a-ttl-is-a-repeated-branch"],
 )
 def test_other_caches(tmp_path, monkeypatch, capsys, on_miss, options, code, text):
     monkeypatch.chdir(tmp_path)
