@@ -223,19 +223,20 @@ def test_a_python_worker_cannot_reach_outside(log_in, role):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("role", ["superuser", "createdb"])
-def test_an_external_program_cannot_reach_outside(log_in, role, tmp_path):
+def test_an_external_program_cannot_reach_outside(log_in, role):
     log_in(ROLES[role])
-    code = f"""if True:
-        import os, pathlib, psycopg
+    code = """if True:
+        import os, psycopg
         db = psycopg.connect(os.environ["DATABASE_URL"], autocommit=True)
         db.execute("UPDATE public.account SET balance = 0 WHERE id = 1")
         try:
             db.execute("DELETE FROM sales.item WHERE id = 1")
         except psycopg.Error as error:
-            pathlib.Path({str(tmp_path)!r}, "error").write_text(str(error))
+            print(error)
     """
-    search(postgres(*TABLES), process([sys.executable, "-c", code], database="db"), workers="A")
-    assert "does not exist" in (tmp_path / "error").read_text()
+    program = process([sys.executable, "-c", code], database="db")
+    result = search(postgres(*TABLES), program, workers="A")
+    assert 'relation "sales.item" does not exist' in str(result)
 
 
 @pytest.mark.parametrize(
