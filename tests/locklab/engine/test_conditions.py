@@ -128,7 +128,7 @@ def test_a_condition_is_undecided_and_the_printed_option_accepts_it(name):
     result = check(worker, **options, accept=risks.split())
     assert (result.verdict, result.option_warnings) == (Verdict.HOLDS, [])
     lines = [line for line in str(result).splitlines() if line.startswith("Accepted risk: ")]
-    assert [line.split()[-1] for line in lines] == [f"({each})." for each in risks.split()]
+    assert [line.rpartition(" (")[2] for line in lines] == [f"{', '.join(risks.split())})."]
 
 
 RIGHT = {

@@ -50,13 +50,14 @@ def check(capsys):
 
 def offered(report):
     """The last option after "Next:", which is the one for a correct program."""
-    return shlex.split(re.search(r"Next: .* add (--.*?)\. Reason", report)[1])
+    return shlex.split(re.search(r"Next: .* add (--.*?)\. [A-Z]", report)[1])
 
 
 def test_a_repeated_branch_is_undecided_until_its_risk_is_accepted(job, check):
     job(REMIND)
     code, report = check()
     assert code == 2 and report.startswith("UNDECIDED: A and B can both take the branch")
+    assert "check it for a stampede with correct-lock" in report
     assert report.count("worker.php:6 $redis->set('reminded', 'yes');") == 2
     assert offered(report) == ["--accept", RISK]
     code, report = check(*offered(report))

@@ -204,7 +204,8 @@ def test_an_external_program_cannot_reach_outside(log_in, grants, tmp_path):
         except pymysql.Error as error:
             pathlib.Path({str(tmp_path)!r}, "error").write_text(str(error))
     """
-    search(mariadb(*TABLES), process([sys.executable, "-c", code], database="db"), workers="A")
+    program = process([sys.executable, "-c", code], database="db", ignore_files=[str(tmp_path)])
+    search(mariadb(*TABLES), program, workers="A")
     assert "DELETE command denied" in (tmp_path / "error").read_text()
 
 
