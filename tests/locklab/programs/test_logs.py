@@ -40,8 +40,9 @@ def test_a_repeated_line_is_doubted_until_its_file_is_ignored(php, tmp_path):
     doubt = doubt_of(php(LOG + REMIND, output="compare"))
     assert 'worker B logs "reminder / <p>' in doubt
     assert f"ignore_files='{tmp_path}/app.log'" in doubt
-    assert not doubt_of(php(LOG + REMIND, ignore_files=f"{tmp_path}/app.log"))
-    assert not doubt_of(php(LOG + REMIND, output="ignore"))
+    risk = "repeated-write:sent"
+    assert not doubt_of(php(LOG + REMIND, ignore_files=f"{tmp_path}/app.log"), accept=risk)
+    assert not doubt_of(php(LOG + REMIND, output="ignore"), accept=risk)
 
 
 @pytest.mark.sample(2)

@@ -44,7 +44,7 @@ def test_a_pass_lists_encrypted_values_and_files_and_warns_of_ignored_duplicates
         $r->rPush("mail_log", "sent");
     }
     """
-    text = report(code, "--ignore", "mail_log")
+    text = report(code, "--ignore", "mail_log", "--accept", "repeated-write:ticket")
     assert "a random or encrypted value in ticket; the files written in var/" in text
     assert "the ignored mail_log has more entries" in text
 
