@@ -23,8 +23,15 @@ _SENDERS = {
     Middleware.SESSION: re.compile(
         r"/Illuminate/Session/\w+Handler\.php|/Session/Storage/Handler/|/contrib/sessions/backends/"
     ),
-    # The user's own limiter has this middleware further up its stack, but not as its caller.
-    Middleware.THROTTLE: re.compile(r"Limiter\.php\n.*/Routing/Middleware/ThrottleRequests"),
+    Middleware.THROTTLE: re.compile(
+        r"""
+        \A (?: (?= .*/(?:vendor|share/php|Illuminate|predis)/ ) .*\n )*  # not an event listener
+        .*/Illuminate/(?:Cache|Redis)/.*\n      # not the callback of RateLimiter::for()
+        .*Limiter\.php\n
+        .*/Routing/Middleware/ThrottleRequests  # the user's own limiter has another caller
+        """,
+        re.VERBOSE,
+    ),
 }
 _READS = {"GET", "SELECT"}
 _WRITES = {"SET", "SETEX", "PSETEX", "UPDATE", "INSERT"}
