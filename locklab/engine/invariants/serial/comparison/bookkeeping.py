@@ -8,6 +8,7 @@ kind of difference must be harmless too:
 * A history may be a log or a ledger. Its entries may be reordered or reworded, and it may have one
   that no serial run has. It may not lose or duplicate an entry, or differ only in a number.
 * A queue may have a job that no serial run has, such as a retry. It may not lose or duplicate one.
+* A stream, whatever its name, may have its entries in another order, as a queue may.
 * A cache may lack an entry, or have an extra one on whose value the serial runs agree, unless a
   worker invalidates that entry.
 * A versioned cache, whatever its name, may have any value under a key that is no longer read.
@@ -71,6 +72,8 @@ class Bookkeeping:
         if difference.actual and difference.expected and not difference.cells:
             return False  # a lost TTL, or a lost extension
         if difference.record.location[0] in self._outdated:
+            return True
+        if difference.record.is_stream and difference.is_reordered:
             return True
         if (
             self._has_requests

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+import re
+from collections import defaultdict
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass
 
@@ -14,6 +15,7 @@ from locklab.engine.model.violations import Breach, Place, Violation
 _MAX_COLUMNS, _MAX_WIDTH = 3, 64
 #: The steps show a key by its whole name, and Laravel's default prefix alone has 31 characters.
 _MAX_NAME_WIDTH = 250
+_STREAM_ID = re.compile(r"\d+-\d+, ")
 SERIALLY = "if the workers ran one at a time"
 
 
@@ -26,11 +28,14 @@ class Difference:
         expected: the record after the serial execution, or None if there is none.
         cells: the indexes of the cells that differ. If both records exist and this is empty, they
             differ in when or whether they expire.
+        is_reordered: whether both are lists with the same items, apart from generated IDs, tokens
+            and the time that passed.
     """
 
     actual: Record | None
     expected: Record | None
     cells: tuple[int, ...]
+    is_reordered: bool = False
 
     @property
     def record(self) -> Record:
@@ -57,13 +62,6 @@ class Difference:
         return self.record.kind is not Kind.ROW, str(self)
 
     @property
-    def _is_reordered(self) -> bool:
-        """Whether both are lists with the same items."""
-        if not (self.actual and self.expected and self.cells) or self.actual.kind is not Kind.LIST:
-            return False
-        return Counter(self.actual.cells) == Counter(self.expected.cells)
-
-    @property
     def _is_told_by_length(self) -> bool:
         """Whether these are lists of different lengths, and too long to be quoted in full."""
         sides = self.actual, self.expected
@@ -83,11 +81,17 @@ class Difference:
         return Violation(self._sentence(condition), Breach.DATA, data=[place])
 
     def _sentence(self, condition: str) -> str:
+        if self.is_reordered:
+            index = self.cells[0]
+            ours, theirs = (_item(side, index) for side in (self.actual, self.expected))
+            return (
+                f"{self.subject} has the same items in another order: item {index + 1} is "
+                f"{excerpt(ours, theirs, _MAX_WIDTH)} at the end, but would be "
+                f"{excerpt(theirs, ours, _MAX_WIDTH)} {condition}"
+            )
         actual, _ = self._predicate(self.actual, self.expected)
         _, expected = self._predicate(self.expected, self.actual)
-        return f"{self.subject} {actual} at the end, but would {expected} {condition}" + (
-            " (the same items in another order)" if self._is_reordered else ""
-        )
+        return f"{self.subject} {actual} at the end, but would {expected} {condition}"
 
     def _predicate(self, record: Record | None, other: Record | None) -> tuple[str, str]:
         """Describe one side, in the present tense and in the infinitive."""
@@ -122,6 +126,13 @@ def _value(record: Record | None, index: int) -> str:
     return f"[{', '.join(texts)}]" if record.kind is Kind.LIST else texts[index]
 
 
+def _item(record: Record | None, index: int) -> str:
+    """Return an item of a list. The ID of a stream's entry would only repeat its position."""
+    assert record is not None
+    text = record.cells[index].text or ""
+    return _STREAM_ID.sub("", text, count=1) if record.is_stream else text
+
+
 def _excerpt(record: Record, other: Record | None, index: int) -> str:
     return excerpt(_value(record, index), _value(other, index), _MAX_WIDTH)
 
@@ -140,11 +151,40 @@ def explain(extra: list[Item], missing: list[Item], renaming: Renaming) -> Itera
         ]
         if candidates:
             cells, index = min(candidates, key=lambda candidate: len(candidate[0]))
-            yield Difference(item.record, group.pop(index).record, cells)
+            other = group.pop(index)
+            is_reordered = (
+                bool(cells)
+                and _has_same_items(item, other, renaming)
+                # If only their IDs differ, other data refers to the wrong entry of a stream.
+                and _item(item.record, cells[0]) != _item(other.record, cells[0])
+            )
+            yield Difference(item.record, other.record, cells, is_reordered)
         else:
             yield Difference(item.record, None, tuple(item.cells))
     for group in groups.values():
         yield from (Difference(None, item.record, tuple(item.cells)) for item in group)
+
+
+def _has_same_items(actual: Item, expected: Item, renaming: Renaming) -> bool:
+    """Whether these are lists that expire alike, and whose items match in some order."""
+    is_permanent = {each.record.expires_at_ms is None for each in (actual, expected)}
+    if actual.record.kind is not Kind.LIST or len(is_permanent) > 1:
+        return False
+    size = len(renaming)
+    renaming.unify(actual.name, expected.name)
+    # In chronological order, no item takes the partner that a later one needs.
+    ours, theirs = (
+        sorted(each.cells.values(), key=lambda term: term.times) for each in (actual, expected)
+    )
+    is_same = len(ours) == len(theirs)
+    for term in ours:
+        partner = next((each for each in theirs if renaming.unify(term, each)), None)
+        if partner is None:
+            is_same = False
+            break
+        theirs.remove(partner)
+    renaming.truncate(size)
+    return is_same
 
 
 def _differing_cells(actual: Item, expected: Item, renaming: Renaming) -> tuple[int, ...]:

@@ -43,6 +43,7 @@ class Record:
         name: a row's primary key (empty if it has none), or the key followed by the member.
         cells: the columns outside the primary key, the items of a list, or the only value.
         database: a key's Redis database. It is not in `name`, where it could pass for an ID.
+        is_stream: whether the list has the entries of a stream, or of one of its consumer groups.
     """
 
     kind: Kind
@@ -52,6 +53,7 @@ class Record:
     expires_at_ms: int | None = None
     location: Location = field(default=("", ""), compare=False)
     database: int = 0
+    is_stream: bool = field(default=False, compare=False)
 
     @property
     def namespace(self) -> str:
@@ -118,6 +120,7 @@ def records_of(name: str, key: Key, omit: Container[bytes] = FREE_VALUES) -> Ite
                 key.expires_at_ms,
                 location,
                 database,
+                isinstance(key.value, Stream),
             )
 
 

@@ -249,7 +249,7 @@ def test_the_number_of_a_redis_database_is_not_taken_for_an_id():
         (count_equal_to_id, {"check": serializable.ignoring("stats.note")}, "contains n 1"),
         (append_to_chain, {}, "chain is"),
         (checksum, {}, "at the end"),
-        (lambda me: numbered_from_a_row(me, capacity=3), {}, "todo is"),
+        (lambda me: numbered_from_a_row(me, capacity=3), {}, "todo has the same items"),
         (ledger, {}, "history is"),
         (once(lambda me: me.redis.rpush("history", me.name)), {}, "history is"),
         (extend, PAUSE, "until is"),
@@ -390,7 +390,56 @@ def test_a_reordered_list_is_described_as_such():
         me.redis.rpush("items", me.name)
         me.redis.rpush("items", me.name)
 
-    assert "the same items in another order" in run(push_twice).counterexample.reason
+    assert "the same items in another order: item 1 is A" in run(push_twice).counterexample.reason
+
+
+def test_a_stream_whose_entries_only_swap_places_is_undecided():
+    def add_twice(me):
+        for body in ("first", "second"):
+            me.redis.xadd("messages", {"body": f"{body} of {me.name}", "id": str(uuid.uuid4())})
+
+    result = run(add_twice)
+    assert result.cause.reason is Reason.BOOKKEEPING_DIFFERS, result
+    assert "messages has the same items in another order: item 2 is [body, " in result.undecided
+
+
+def adds_a_stale_count(me):
+    me.redis.xadd("messages", {"seen": me.redis.xlen("messages")})
+
+
+def adds_a_duplicate(me):
+    if not me.redis.xlen("messages"):
+        me.redis.xadd("messages", {"body": "welcome"})
+
+
+def drops_an_entry(me):
+    count = me.redis.xlen("messages")
+    me.redis.xadd("messages", {"body": me.name}, maxlen=count + 1, approximate=False)
+
+
+def stores_an_old_id(me):
+    me.redis.set("last", me.redis.xadd("messages", {"body": "welcome"}))
+
+
+def swaps_entries_and_loses_the_ttl(me):
+    me.redis.xadd("messages", {"body": me.name})
+    if me.redis.xlen("messages") % 2:
+        me.redis.expire("messages", 60)
+    me.redis.xadd("messages", {"body": me.name})
+
+
+@pytest.mark.parametrize(
+    "worker",
+    [
+        adds_a_stale_count,
+        adds_a_duplicate,
+        drops_an_entry,
+        stores_an_old_id,
+        swaps_entries_and_loses_the_ttl,
+    ],
+)
+def test_any_other_difference_in_a_stream_is_a_violation(worker):
+    assert "another order" not in run(worker).counterexample.reason
 
 
 @pytest.mark.parametrize("is_generated", [False, True])
