@@ -76,14 +76,19 @@ class AnyData(DataNeed):
 
 @dataclass(frozen=True)
 class BusinessData(AnyData):
-    """Also require a side effect, or a change that is not locking, bookkeeping or ignored."""
+    """Also require a side effect, or a change that is not locking, bookkeeping or ignored.
+
+    A job that is queued only once is such a change; see `queued_jobs`.
+    """
 
     def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
         yield from super()._unreached(invariant, evidence)
         data = evidence.data
         if "effect" in evidence.events:
             return
-        changed = _business(invariant, substantial_writes(data))
+        substantial = list(_not_ignored(invariant, substantial_writes(data)))
+        changed = _business(invariant, substantial)
+        has_queued = any(write.record.container in data.filled_once for write in substantial)
         unchanged = evidence.tables - set(map(_table, data.writes()))
         tables = [
             Write(Record(Kind.ROW, f"{store}.{table}", "", ()), "")
@@ -98,7 +103,7 @@ class BusinessData(AnyData):
         if queried and not has_rows:
             cause = f"no worker found or changed a row in {_listed(queried)}"
             yield _doubt(cause, discounted=filter(_table, written))
-        elif not changed:
+        elif not (changed or has_queued):
             names = _listed(_names(data.writes()) or data.changed_names)
             cause = (
                 "the workers changed only locks, logs, queues, cache fills, heartbeats, "

@@ -46,6 +46,7 @@ class DataAccess:
         solo_writes: the net changes of each worker when it runs alone.
         solo_output: the closing lines of each of those runs.
         solo_end_ms: the time of the latest step in those runs.
+        filled_once: the queues that are the work of one of those runs; see `queued_jobs`.
         has_requests: whether one of those runs is an HTTP request.
     """
 
@@ -56,6 +57,7 @@ class DataAccess:
         self.solo_writes: list[list[Write]] = []
         self.solo_output: list[tuple[str, ...]] = []
         self.solo_end_ms = 0
+        self.filled_once: set[str] = set()
         self.has_requests = False
         self._changes: dict[tuple[str, bool, Any], tuple[Contents, Contents]] = {}
         self._expiring: set[str] = set()
