@@ -9,7 +9,7 @@ from typing import Any, Protocol, TypeGuard
 
 from locklab.engine.model.causes import Cause
 from locklab.engine.model.commands import Command
-from locklab.engine.model.middleware import Middleware, Recording
+from locklab.engine.model.middleware import Middleware, Recording, Separation
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.verdict import Doubt
@@ -25,6 +25,7 @@ class ExternalProgram(Protocol):
         has_database, has_stubs: whether it was given a database, and any HTTP stubs.
         may_stay_idle: whether it may leave Redis and its database unused, because its caller has
             made sure that it knows their addresses.
+        is_request: whether it is a web server that receives one request.
         shares_memory: whether one process may serve several such workers in production.
         real_clock_reason: why it ran without virtual time, if it did.
         timestamped_command: the first command in which it then sent the real time.
@@ -37,6 +38,7 @@ class ExternalProgram(Protocol):
     has_database: bool
     has_stubs: bool
     may_stay_idle: bool
+    is_request: bool
     shares_memory: bool
     real_clock_reason: str | None
     timestamped_command: Command | None
@@ -80,12 +82,16 @@ class ExternalProgram(Protocol):
         """Return the steps that a framework's middleware sent, if call stacks can show that."""
 
     @abstractmethod
-    def keep_private(self, recordings: Sequence[Recording]) -> None:
-        """Answer the middleware from these recordings. Call this before entering the program."""
+    def cookies(self, name: str) -> Sequence[str]:
+        """Return the values of the cookies that a request got from its preparatory requests."""
+
+    @abstractmethod
+    def use_middleware(self, separation: Separation) -> None:
+        """Answer the private middleware from its recordings, and watch the other sessions."""
 
     @abstractmethod
     def with_private(self, recordings: Sequence[Recording]) -> Any:
-        """Return a worker that does so. It is valid while this one is entered."""
+        """Return a worker with this private middleware. It is valid while this one is entered."""
 
     @abstractmethod
     def find_clock_call(self) -> str | None:
@@ -108,6 +114,10 @@ class Stub:
 def is_external(worker: Any) -> TypeGuard[AbstractContextManager[Any]]:
     """Unlike a Python function, an external program is a context manager that owns processes."""
     return isinstance(worker, AbstractContextManager)
+
+
+def has_request(workers: Iterable[Any]) -> bool:
+    return any(program.is_request for program in external_programs(workers))
 
 
 def external_programs(workers: Iterable[Any]) -> list[ExternalProgram]:

@@ -10,6 +10,11 @@ from dataclasses import dataclass, field
 from enum import StrEnum, auto
 from typing import NamedTuple
 
+from locklab.engine.model.commands import Command
+
+#: The commands with which a session is loaded.
+READS = "GET", "SELECT"
+
 
 class Middleware(StrEnum):
     """The values appear in the JSON output of `locklab explore`."""
@@ -43,6 +48,8 @@ class Recording:
         replies: the replies to each of its commands, in order.
         written: the keys and rows that it writes.
         table: the table of those rows, such as "db.sessions", or "" in Redis.
+        is_new: whether one of those is not in the initial data.
+        read: its first read, if any.
     """
 
     worker: str
@@ -51,6 +58,8 @@ class Recording:
     replies: Mapping[Signature, tuple[bytes, ...]]
     written: frozenset[str]
     table: str
+    is_new: bool
+    read: Command | None = field(compare=False)
 
 
 @dataclass(frozen=True)
@@ -60,10 +69,12 @@ class Separation:
     Attributes:
         found: all recordings.
         obstacles: why a middleware's state must stay shared, as a clause after "because".
+        is_requested: whether the user has asked to leave out all that can be.
     """
 
     found: tuple[Recording, ...] = ()
     obstacles: Mapping[Middleware, str] = field(default_factory=dict)
+    is_requested: bool = False
 
     @property
     def private(self) -> tuple[Recording, ...]:
@@ -74,19 +85,12 @@ class Separation:
         """The middleware whose state can be left out."""
         return tuple(sorted({each.kind for each in self.private}))
 
-
-@dataclass
-class Survey:
-    """What the searches of one initial state know. Each fact costs program runs, so it is lazy.
-
-    Attributes:
-        is_applied: whether the user has asked to leave out what `separation` allows.
-    """
-
-    found: tuple[Recording, ...] | None = None
-    separation: Separation | None = None
-    is_applied: bool = False
+    @property
+    def shared(self) -> tuple[Recording, ...]:
+        """The recordings of the state that stays in the search."""
+        return tuple(each for each in self.found if each.kind in self.obstacles)
 
     @property
-    def applied(self) -> Separation | None:
-        return self.separation if self.is_applied else None
+    def watched(self) -> tuple[Recording, ...]:
+        """Those of the sessions that requests bring with them. Their flash messages are results."""
+        return tuple(e for e in self.shared if e.kind is Middleware.SESSION and not e.is_new)

@@ -53,7 +53,7 @@ class Response:
         extract: the part of the body that messages quote.
         log: after a failure, the last lines that the server printed.
         parts: the name and text of each part. By default, they are `location` and `body`.
-        saved_session: what the request has stored in its session, if that is private.
+        saved_session: what the request has stored in its session, unless that is a file.
     """
 
     status: int
@@ -95,7 +95,7 @@ class Response:
         )
 
     def with_session(self, saved: SavedSession) -> Response:
-        """Add a private session. It is compared like a session file, and its flash is quoted."""
+        """Add the changes to a session, which are compared like a file's. The flash is quoted."""
         cookie = dict(self.parts).get(f"{COOKIE}.messages", "")
         saved = saved._replace(flash=saved.flash or " ".join(read_django_messages(cookie)))
         parts = (*self.parts, (SESSION, _tidy(str(saved)))) if str(saved) else self.parts
@@ -113,17 +113,18 @@ class Response:
     @property
     def content(self) -> str:
         """What a user sees besides the status."""
-        seen = f"{self.location} {self.body} {self._flash}"
+        seen = f"{self.location} {self.body} {self.flash}"
         return "" if self.output == "ignore" else seen.strip()
 
     @property
-    def _flash(self) -> str:
+    def flash(self) -> str:
         return self.saved_session.flash if self.saved_session else ""
 
     def has_other_flash(self, usual: Response) -> bool:
-        """Whether the next page shows a message, and another one than after this response."""
-        ours, theirs = (IN_MESSAGE.sub("#", each._flash) for each in (self, usual))
-        return self.is_redirect and ours not in ("", theirs)
+        """Whether the next page shows a refusal, and not the message of the `usual` response."""
+        ours, theirs = (IN_MESSAGE.sub("#", each.flash) for each in (self, usual))
+        may_refuse = self.saved_session is not None and self.saved_session.may_refuse
+        return self.is_redirect and may_refuse and ours not in ("", theirs)
 
     def compared_parts(self) -> dict[str, str]:
         """Return what is compared besides the status, with tokens under their labels."""

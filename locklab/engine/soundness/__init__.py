@@ -11,6 +11,7 @@ The probes are heuristics: finding no doubt proves nothing beyond the bounds of 
     later_work         work that is not due at the start time
     timed_work         writes that need a time at which the clock never stopped
     long_pauses        violations that need a longer pause or a late reply
+    stalls             for how long a running request may stall
     real_clock         programs that use a clock that the checker does not control
     earlier_work       work that is no longer possible at the start time
     extra_worker       violations that need one more worker

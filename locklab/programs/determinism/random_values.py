@@ -378,7 +378,11 @@ class ValueMap:
         # A run with another seed masks more fields, which makes the suffix shorter.
         suffix, suffix_key = _label_suffix(difference), (self._worker, "suffix", value)
         known[suffix_key] = min(known.get(suffix_key, suffix), suffix, key=len)
-        register_display_name(value, (known[key] + known[suffix_key]).decode())
+        # A token that it encodes, as a session's payload may, must match that token elsewhere.
+        inner = (part for part in split_parts(decode(value) or b"") if looks_random(part))
+        labels = (known.get((self._worker, "label", part)) for part in inner)
+        text = b" with ".join([known[key] + known[suffix_key], *filter(None, labels)])
+        register_display_name(value, text.decode())
 
     def _with_canonical_pid(self, difference: Difference) -> bytes:
         """Replace this run's process ID, except where the other run has the same number."""

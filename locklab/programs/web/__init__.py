@@ -10,6 +10,7 @@ The modules, starting from the entry point:
     session             a client's cookies, CSRF token and JSON values
     forms               finds the tokens and password fields of an HTML page
     session_files       gives each run its own copy of a session that is stored in a file
+    session_use         reads a session's changes from the commands that load and save it
     private_state       answers the commands of its middleware from recordings
     request_controller  sends a request, and decides when the server sleeps or has finished
     server_process      one run of the server, and the wait of the thread that handles a request

@@ -8,15 +8,14 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Any
+from collections.abc import Iterable, Sequence
 
+from locklab.engine.invariants.serial.late_logins import renewed
 from locklab.engine.invariants.serial.private_middleware import signature_of, uses_state
-from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
 from locklab.engine.model.middleware import Middleware, Recording, Signature
 from locklab.engine.model.saved_session import SavedSession
-from locklab.stores.sql_commands import extract_values
+from locklab.programs.web.session_use import SessionUse
 
 #: These match the files of a call stack, one on each line, innermost first.
 _SENDERS = {
@@ -33,8 +32,6 @@ _SENDERS = {
         re.VERBOSE,
     ),
 }
-_READS = {"GET", "SELECT"}
-_WRITES = {"SET", "SETEX", "PSETEX", "UPDATE", "INSERT"}
 
 
 def sender_of(files: Iterable[str]) -> Middleware | None:
@@ -54,8 +51,7 @@ class PrivateState:
         self._recordings, self.is_in_use = recordings, bool(recordings)
         self._own = [each for each in recordings if each.worker == worker]
         self._sent = Counter[Signature]()
-        self._loaded: list[bytes] = []
-        self._saved: list[bytes] = []
+        self._session = SessionUse()
         self.intruder: Command | None = None
 
     @property
@@ -63,9 +59,9 @@ class PrivateState:
         """What the run has changed in its session, if that is private."""
         if not any(each.kind is Middleware.SESSION for each in self._own):
             return None
-        return SavedSession.of(self._loaded, self._saved) if self._saved else SavedSession()
+        return self._session.changes
 
-    def answer(self, command: Command) -> bytes | None:
+    def answer(self, command: Command, now_ms: int) -> bytes | None:
         """Return the recorded reply, or None if the command is for the real store."""
         for recording in self._own:
             signature = signature_of(command, recording.names)
@@ -75,19 +71,12 @@ class PrivateState:
                 reply = replies[min(self._sent[signature], len(replies) - 1)]
                 self._sent[signature] += 1
                 if recording.kind is Middleware.SESSION:
-                    self._note_session(command, reply)
+                    reply = renewed(command, reply, now_ms)  # The user stays logged in.
+                    self._session.note(command, reply)
                 return reply
         if any(uses_state(command, each) for each in self._recordings):
             self.intruder = command
         return None
-
-    def _note_session(self, command: Command, reply: bytes) -> None:
-        if command.name in _READS:
-            self._loaded += _values_in(resp.decode(reply))
-        elif command.name in _WRITES and command.statement:
-            self._saved = [value.strip(b"'") for value in extract_values(command.argvs[0])]
-        elif command.name in _WRITES:
-            self._saved = list(command.argvs[0][2:])
 
 
 def _renews_count(command: Command, recording: Recording) -> bool:
@@ -95,11 +84,3 @@ def _renews_count(command: Command, recording: Recording) -> bool:
     is_in_database = any(each.verb == "UPDATE" for each in recording.replies)
     is_count = recording.kind is Middleware.THROTTLE and uses_state(command, recording)
     return is_in_database and is_count and command.name in ("DELETE", "INSERT")
-
-
-def _values_in(reply: Any) -> Iterator[bytes]:
-    if isinstance(reply, list):
-        for item in reply:
-            yield from _values_in(item)
-    elif isinstance(reply, bytes):
-        yield reply

@@ -406,7 +406,8 @@ class RequestController(Controller):
 
     def _suspend(self, pending: Pending) -> Reply:
         if isinstance(pending, Command) and self.private.is_in_use:
-            recorded = self.private.answer(self.value_map.canonical_command(pending))
+            canonical = self.value_map.canonical_command(pending)
+            recorded = self.private.answer(canonical, self.timers.now_ms)
             if recorded is not None:
                 return recorded
         is_early = self.timers.now_ms <= self._sent_at_ms and not self._is_control

@@ -11,10 +11,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from locklab.engine.model.commands import RAISED, Ended, FailedAfterResponse
+from locklab.engine.model.commands import RAISED, Ended, FailedAfterResponse, Pending, Reply
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import ELLIPSIS
-from locklab.engine.model.middleware import Middleware, Recording
+from locklab.engine.model.middleware import Middleware, Recording, Separation
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import Response
 from locklab.engine.model.trace import Trace
@@ -29,6 +29,7 @@ from locklab.programs.web.private_state import PrivateState, sender_of
 from locklab.programs.web.request_controller import Conversation, RequestController
 from locklab.programs.web.server_process import ServerProcess
 from locklab.programs.web.session import Session
+from locklab.programs.web.session_use import with_flash
 from locklab.programs.web.syntax import Request, parse_request
 from locklab.programs.worker import ExternalWorker, build_worker, emit_events
 
@@ -56,7 +57,8 @@ class RequestWorker(ExternalWorker):
         self.__name__ = f"request({app.text!r}, {request.text!r})"
         self.app, self.request, self.before = app, request, tuple(before)
         self.sessions: dict[str, Session] = {}
-        self._private: Sequence[Recording] = ()
+        self._middleware = Separation()
+        self.is_request = True
         self.shares_memory = not app.is_php
         self._watches_exceptions = False  # `ServerProcess` adds the wrapper
 
@@ -79,20 +81,26 @@ class RequestWorker(ExternalWorker):
         senders = ((number, sender_of(frame.file for frame in stack)) for number, stack in stacks)
         return {number: sender for number, sender in senders if sender}
 
-    def keep_private(self, recordings: Sequence[Recording]) -> None:
-        if recordings != self._private:  # The recorded runs have other steps.
-            self._private, self._trees = recordings, {}
+    def cookies(self, name: str) -> Sequence[str]:
+        return self.sessions[name].cookie_values if name in self.sessions else ()
+
+    def use_middleware(self, separation: Separation) -> None:
+        if separation.private != self._middleware.private:  # The recorded runs have other steps.
+            self._trees = {}
+        self._middleware = separation
 
     def with_private(self, recordings: Sequence[Recording]) -> RequestWorker:
         other = copy.copy(self)
         other._trees, other._start_run = {}, partial(self._start, private=recordings)
+        other._middleware = Separation()
         return other
 
     def __call__(self, me: Me) -> Response:
         """Perform the server's actions, and return its response."""
         log: tuple[str, ...] = ()
         output, errors = ClosingOutput(), list[str]()
-        for action in self.actions(me, output):
+        steps: list[tuple[Pending, Reply]] = []
+        for action in self.actions(me, output, lambda *step: steps.append(step)):
             emit_events(me, action)
             self._note_outputs(me, action)
             matches = (_FATAL_ERROR.fullmatch(line.text) for line in action.produced.logged)
@@ -109,7 +117,9 @@ class RequestWorker(ExternalWorker):
         if errors and not any(errors[0] in line for line in log):  # a long stack trace followed it
             log = (errors[0], ELLIPSIS, *log)
         text = "\n".join(log) if action.result.status >= 500 else ""
-        return replace(action.result, output=self._output_mode, log=text)
+        response = replace(action.result, output=self._output_mode, log=text)
+        session = next((each for each in self._middleware.watched if each.worker == me.name), None)
+        return with_flash(response, session, steps) if session else response
 
     def _new_process(self, *arguments: Any, **options: Any) -> ChildProcess:
         return ServerProcess(self.app, *arguments, **options)
@@ -130,7 +140,7 @@ class RequestWorker(ExternalWorker):
         converse = partial(self._converse, self.sessions.get(name) or Session())
         controller = RequestController(converse, name, run, *arguments, **options)
         controller.start_control = partial(self._start, name, 0, 0)
-        controller.private = PrivateState(name, private or self._private)
+        controller.private = PrivateState(name, private or self._middleware.private)
         return controller
 
     def _converse(self, session: Session, run: ServerProcess) -> Conversation:

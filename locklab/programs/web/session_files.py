@@ -17,6 +17,7 @@ from locklab.programs.isolation.own_files import OWN_FILES
 from locklab.programs.isolation.shared_files import FileLedger, Run
 
 _MIN_SESSION_ID_LENGTH = 20
+_NEVER_S = 2**32 - 1
 
 
 def take_session_files(changed: Iterable[str], cookies: Iterable[str] = ()) -> dict[str, bytes]:
@@ -61,6 +62,7 @@ class SessionCopies:
             Path(path).touch(0o600)
             OWN_FILES.settle()
             Path(path).write_bytes(self.initial[path])
+            os.utime(path, (_NEVER_S, _NEVER_S))  # Laravel ends a session whose file is too old.
             self.paths.add(path)
         try:
             yield

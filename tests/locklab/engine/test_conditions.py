@@ -186,3 +186,27 @@ def test_a_forbidden_leftover_fails_even_if_it_is_accepted():
     invariant = serializable_outcome.forbidding_leftover("credits")
     result = check(spends_a_credit_first(), invariant, accept="leftover:credits")
     assert "was refused, but has" in result.counterexample.reason
+
+
+def books_a_seat(click):
+    def book(me):
+        if me.redis.get("seat"):
+            return "taken"
+        click(me)
+        return "booked" if me.redis.set("seat", me.name, nx=True) else "taken"
+
+    return book
+
+
+def test_a_losers_key_against_double_clicks_is_a_leftover():
+    book = books_a_seat(lambda me: me.redis.set(f"click:{me.name}", 1, nx=True, ex=3))
+    assert check(book).leading_doubt.reason is Reason.LEFTOVER
+    assert check(book, accept=["leftover:click:*"]).verdict is Verdict.HOLDS
+    forbidden = serializable_outcome.forbidding_leftover("click:*")
+    assert check(book, forbidden).verdict is Verdict.VIOLATED
+
+
+@pytest.mark.parametrize("options", [{"nx": True}, {"ex": 3}])
+def test_a_losers_permanent_or_overwritten_key_is_data(options):
+    book = books_a_seat(lambda me: me.redis.set(f"click:{me.name}", 1, **options))
+    assert check(book).verdict is Verdict.VIOLATED

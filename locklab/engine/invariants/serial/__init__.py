@@ -15,6 +15,8 @@ expired_sessions recognizes a request that has replaced its expired session
 middleware       recognizes the session and the throttle of a request that was refused
 private_middleware  finds the session and the throttle by call stack, and tests what they carry
 shared_middleware   leaves their state out of one comparison
+sessions         compares a stored session by its lasting data and its surviving flash message
+late_logins      starts a request at a later time, from a user who is still logged in
 leftovers        finds what a refused worker leaves behind, which the user must judge
 uncompared       lists the stored data that a pass could not see
 agreement        records which tables and keys agree with a serial execution, for the report

@@ -18,6 +18,7 @@ from __future__ import annotations
 import glob
 from collections.abc import Iterable, Iterator, Mapping
 
+from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.name_guesses import is_session, throttle_keys
 from locklab.engine.invariants.serial.cache_entries import CacheEntries
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
@@ -61,6 +62,21 @@ def find_leftovers(
             pattern = narrow_pattern(serial, record)
             role = " (Laravel's rate limiter)" if name in throttle_keys(overlay(contents)) else ""
             yield change.worker, record, Leftover(cause, action, pattern, actor, role)
+
+
+def expiring_claims(
+    serial: SerialExecutions, store_state: int, changes: Iterable[Change]
+) -> dict[str, str]:
+    """Map the keys that these changes have created atomically, with a TTL, to their workers."""
+    contents, found = serial.contents(store_state), {}
+    for change in changes:
+        name = change.location[0]
+        if name not in contents or contents[name].expires_at_ms is None:
+            continue
+        alone = serial.run_alone(change.worker, serial.start)
+        if alone and any(span.is_atomic and span.key == name for span in lease_spans(alone.steps)):
+            found[name] = change.worker
+    return found
 
 
 def record_writes(serial: SerialExecutions, history: History, forbidden: Ignored) -> None:

@@ -24,6 +24,7 @@ class Options(NamedTuple):
         late: the workers that started after a pause in the schedule being checked, if any.
         may_stall: whether slow runs count, which cost further runs of a program.
         any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
+        sessions_by_content: whether `ignored` has the sessions, which `sessions` compares instead.
         refused: the workers that a lock turned away. Only `correct_lock` sets this and the rest.
         private: the patterns among `ignored` for data that only a refused worker uses.
         unjudged: the workers whose result may differ, because the user accepts that risk.
@@ -35,6 +36,7 @@ class Options(NamedTuple):
     late: LateArrivals | None = None
     may_stall: bool = False
     any_job_order: bool = False
+    sessions_by_content: bool = False
     refused: frozenset[str] = frozenset()
     private: tuple[str, ...] = ()
     unjudged: frozenset[str] = frozenset()

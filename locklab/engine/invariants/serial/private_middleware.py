@@ -1,15 +1,22 @@
 """Find the state of the framework's middleware, and test whether each request may have a copy.
 
 Call stacks show which commands the session handler and Laravel's `throttle` send. The user's own
-`RateLimiter` has another caller, so it is never among them. Each request is recorded while it runs
-first. The serial orders then run again, and the recordings answer those commands:
+`RateLimiter` has another caller, so it is never among them. An application's own session
+handler is recognized by its use of the cookie. Each request is recorded while it runs first. The
+serial orders then run again, and the recordings answer those commands:
 
     serial run     shared state                        private state
     A, then B      INCR hits -> 1, INCR hits -> 2      both get the recorded 1
 
 With `throttle:60,1`, both requests do the same as before, so the count has carried nothing from A
 to B, and a search may leave it out. With `throttle:1,1`, B is no longer refused, so it must stay.
-A session that requests share must also stay if one of them stores more than a flash message in it.
+A session that requests share must also stay if one of them stores more than a flash message in it,
+or if an outdated message could survive.
+
+By default, only a throttle whose window lasts up to a minute is left out. Laravel's limiter can
+lose a count whatever the route does, and its commands multiply the schedules. A longer limit is
+compared, because a refused request may use it up. The user's option also leaves out such a limit,
+and the sessions.
 
 Known gaps: the test sees only what these requests do one at a time. Two requests never reach a
 limit of three, so a burst that exceeds it is missed. So is a lost flash message, a refused
@@ -23,23 +30,29 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from http import HTTPStatus
-from itertools import chain
+from itertools import chain, product
 
+from locklab.engine.invariants.name_guesses import is_session, may_be_middleware
+from locklab.engine.invariants.serial.comparison.records import Kind as RecordKind
+from locklab.engine.invariants.serial.comparison.records import Record, records_of
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.invariants.serial.sessions import may_outdate_message
 from locklab.engine.model.commands import Command
-from locklab.engine.model.external import external_programs
-from locklab.engine.model.middleware import Middleware, Recording, Separation, Signature
+from locklab.engine.model.external import external_programs, has_request
+from locklab.engine.model.middleware import READS, Middleware, Recording, Separation, Signature
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import response_in
-from locklab.engine.model.timestamps import start_s
+from locklab.engine.model.store import Contents, frozen
+from locklab.engine.model.timestamps import as_text, dates, start_s
 from locklab.engine.model.trace import Trace, step_of
-from locklab.engine.model.transitions import Transition, touched_names
+from locklab.engine.model.transitions import Transition, stored_names, touched_names
 from locklab.engine.search.state_space import StateSpace
 from locklab.sql.tokens import Kind
 
 #: A session's ID has at least 26 characters, and a hashed key of the throttle at least 32.
 _NAME = re.compile(rb"[\w:.|-]{20,}")
+_BRIEF_WINDOW_MS = 60_000
 _TOO_MANY = HTTPStatus.TOO_MANY_REQUESTS
 #: The runs of the workers in one serial order. None stands for a worker that never finishes.
 _Order = list[SoloRun | None]
@@ -58,20 +71,39 @@ def uses_state(command: Command, recording: Recording) -> bool:
     return target == recording.table and (recording.kind is Middleware.SESSION or bool(names))
 
 
-def find_middleware(serial: SerialExecutions) -> tuple[Recording, ...]:
-    """Return the recordings of all requests. The first call costs a run of each."""
-    survey = serial.space.store_states.middleware
-    if survey.found is None:
-        survey.found = tuple(chain(*(_record(serial, name) for name in serial.space.worker_names)))
-    return survey.found
+def find_middleware(serial: SerialExecutions) -> Separation:
+    """Return the recordings of all requests, with nothing left out. This costs a run of each."""
+    found = tuple(chain(*(_record(serial, name) for name in serial.space.worker_names)))
+    return Separation(found, dict.fromkeys((each.kind for each in found), "it was not tested"))
 
 
-def separate(serial: SerialExecutions) -> Separation:
-    """Decide which middleware may be private. The first call costs several runs of each request."""
-    survey = serial.space.store_states.middleware
-    if survey.separation is None:
-        survey.separation = _separate(serial, find_middleware(serial))
-    return survey.separation
+def separate(serial: SerialExecutions, is_requested: bool = True) -> Separation:
+    """Decide which of the shared middleware may be private, by several runs of each request.
+
+    Args:
+        is_requested: whether the user has asked for it. If not, only a brief throttle is tested.
+    """
+    known = serial.space.store_states.middleware
+    kinds = {each.kind for each in known.shared}
+    if not is_requested:
+        counts = [each for each in known.shared if each.kind is Middleware.THROTTLE]
+        kinds = {each.kind for each in counts if all(_is_brief(serial, e) for e in counts)}
+    untested = {kind: why for kind, why in known.obstacles.items() if kind not in kinds}
+    obstacles = _find_obstacles(serial, [each for each in known.shared if each.kind in kinds])
+    return Separation(known.found, untested | obstacles, is_requested)
+
+
+def _is_brief(serial: SerialExecutions, count: Recording) -> bool:
+    run = serial.run_alone(count.worker, serial.start)
+    assert run is not None  # It was recorded.
+    contents = serial.contents(run.store_state)
+    keys = [contents[name] for name in count.written if name in contents]
+    ends_ms = [date.ms for key in keys for date in dates(as_text(frozen(key.value)))]
+    return bool(ends_ms) and max(ends_ms) - serial.now_ms(run.store_state) <= _BRIEF_WINDOW_MS
+
+
+def _words_of(command: Command) -> str:
+    return as_text(b" ".join(chain(*command.argvs)))
 
 
 def _names_in(command: Command) -> frozenset[bytes]:
@@ -85,8 +117,8 @@ def _names_in(command: Command) -> frozenset[bytes]:
 
 def _record(serial: SerialExecutions, worker: str) -> Iterator[Recording]:
     programs = external_programs([serial.space.reply_tree.workers[worker]])
-    run = serial.run_alone(worker, serial.start) if programs else None
-    if run is None or not response_in(run.ended):
+    run = serial.try_alone(worker, serial.start) if has_request(programs) else None
+    if run is None or not response_in(run.ended) or not any(map(_may_be_middleware, run.steps)):
         return
     steps = tuple(step_of(number, step) for number, step in enumerate(run.steps, 1))
     start = serial.contents(serial.start)
@@ -94,11 +126,37 @@ def _record(serial: SerialExecutions, worker: str) -> Iterator[Recording]:
     senders = programs[0].middleware_steps(worker, trace)
     for kind in Middleware:
         own = [step.transition for step in steps if senders.get(step.number) is kind]
-        if recording := _recording(worker, kind, own):
+        if not own and kind is Middleware.SESSION:
+            own = list(_cookie_steps(run, programs[0].cookies(worker), start))
+        if recording := _recording(worker, kind, own, start):
             yield recording
 
 
-def _recording(worker: str, kind: Middleware, steps: Sequence[Transition]) -> Recording | None:
+def _cookie_steps(run: SoloRun, cookies: Iterable[str], start: Contents) -> Iterator[Transition]:
+    """Yield the steps of another session handler: it selects a session by the client's cookie."""
+    for cookie in (each for each in cookies if _NAME.fullmatch(each.encode())):
+        records = (
+            each for name in start if cookie in name for each in records_of(name, start[name])
+        )
+        targets = {each.table.lower() or each.location[0] for each in filter(is_session, records)}
+        for step in run.steps:
+            command = step.command
+            if command and Request.of(command).target in targets and cookie in _words_of(command):
+                yield step
+
+
+def _may_be_middleware(step: Transition) -> bool:
+    """Call stacks cost a run, which a request without any such data can save."""
+    if step.command and step.command.statement:
+        return may_be_middleware(Record(RecordKind.ROW, Request.of(step.command).target, "", ()))
+    names = stored_names(step) | {each.key for each in step.accesses}
+    keys = ((name, step.after[name]) for name in names if name in step.after)
+    return any(may_be_middleware(record) for each in keys for record in records_of(*each))
+
+
+def _recording(
+    worker: str, kind: Middleware, steps: Sequence[Transition], start: Contents
+) -> Recording | None:
     """BEGIN and COMMIT name no data, so they are not recorded, and stay in the search."""
     sent = [(step.command, step.reply) for step in steps if step.command and step.reply is not None]
     sent = [(command, reply) for command, reply in sent if Request.of(command).target]
@@ -114,24 +172,29 @@ def _recording(worker: str, kind: Middleware, steps: Sequence[Transition]) -> Re
         replies[signature_of(command, names)].append(reply)
     written = frozenset(chain(*map(touched_names, steps)))
     recorded = {signature: tuple(each) for signature, each in replies.items()}
-    return Recording(worker, kind, names, recorded, written, table)
+    is_new = not all(name in start for name in written)
+    read = next((command for command, _ in sent if command.name in READS), None)
+    return Recording(worker, kind, names, recorded, written, table, is_new, read)
 
 
-def _separate(serial: SerialExecutions, found: tuple[Recording, ...]) -> Separation:
+def _find_obstacles(serial: SerialExecutions, found: Sequence[Recording]) -> dict[Middleware, str]:
     shared = _run_orders(serial) if found else []
     obstacles: dict[Middleware, str] = {}
     for recording in found:
         if obstacle := _obstacle(serial, recording, found, shared):
             obstacles.setdefault(recording.kind, obstacle)
-    kinds = Separation(found, obstacles).kinds
+
+    def candidates() -> list[Recording]:
+        return [each for each in found if each.kind not in obstacles]
+
+    kinds = sorted({each.kind for each in candidates()})
     # Usually both pass together. Only if they do not is each tested alone, to keep the other.
-    if len(kinds) > 1 and not _carried(serial, Separation(found, obstacles).private, shared):
-        return Separation(found, obstacles)
+    if len(kinds) > 1 and not _carried(serial, candidates(), shared):
+        return obstacles
     for kind in kinds:
-        private = [each for each in Separation(found, obstacles).private if each.kind <= kind]
-        if carried := _carried(serial, private, shared):
+        if carried := _carried(serial, [e for e in candidates() if e.kind <= kind], shared):
             obstacles[kind] = carried
-    return Separation(found, obstacles)
+    return obstacles
 
 
 def _run_orders(serial: SerialExecutions) -> list[_Order]:
@@ -173,8 +236,7 @@ def _obstacle(
 
 
 def _session_obstacle(serial: SerialExecutions, run: SoloRun, own: Recording) -> str | None:
-    start = serial.contents(serial.start)
-    if not all(name in start for name in own.written):  # Its random ID would differ between runs.
+    if own.is_new:  # Its random ID would differ between runs.
         before = option("before", '"GET /page-with-the-form"')
         return f"{own.worker} starts a new one (unless that is intended, add {before})"
     if not all(name in serial.contents(run.store_state) for name in own.written):
@@ -190,8 +252,9 @@ def _carried(
 ) -> str | None:
     """Say what this state carries from one request to the next, if anything."""
     workers = dict(serial.space.reply_tree.workers)
+    left_out = [*serial.space.store_states.middleware.private, *private]
     for name in {each.worker for each in private}:
-        workers[name] = external_programs([workers[name]])[0].with_private(private)
+        workers[name] = external_programs([workers[name]])[0].with_private(left_out)
     space = StateSpace(workers, stores_of=serial.space)
     orders = _run_orders(SerialExecutions(space, may_idle=False))
     for ours, theirs in zip(chain(*orders), chain(*shared), strict=True):
@@ -203,14 +266,19 @@ def _carried(
     for run in filter(None, chain(*orders)):
         response = response_in(run.ended)
         saved = response and response.saved_session
-        if saved and (saved.data or saved.unreadable) and _shares_session(run.worker, sessions):
+        if saved and (saved.data or saved.unreadable) and _partners(run.worker, sessions):
             return f"{run.worker} stores {saved.data_keys or 'something unreadable'} in it"
+    for order, own_session in product(orders, sessions):
+        users = {own_session.worker, *_partners(own_session.worker, sessions)}
+        if may_outdate_message(serial, [run for run in order if run and run.worker in users]):
+            return "the requests change data and flash different messages, and only one survives"
     return None
 
 
-def _shares_session(worker: str, sessions: Sequence[Recording]) -> bool:
+def _partners(worker: str, sessions: Sequence[Recording]) -> set[str]:
+    """Return the other requests that use this one's session."""
     own = {signature for each in sessions if each.worker == worker for signature in each.replies}
-    return any(own & each.replies.keys() for each in sessions if each.worker != worker)
+    return {each.worker for each in sessions if own & each.replies.keys()} - {worker}
 
 
 def _commands(run: SoloRun, without: Iterable[Recording] = ()) -> list[Command]:

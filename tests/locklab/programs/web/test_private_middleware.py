@@ -37,7 +37,7 @@ function sessionKey()
 }
 
 BOOT
-$middleware = ['web', 'throttle:LIMIT,1'];
+$middleware = array_filter(['web', 'THROTTLE']);
 $app = Application::configure(basePath: __DIR__)
     ->withRouting(using: fn () => Route::middleware($middleware)->group(function () {
         Route::get('/form', function () {
@@ -82,6 +82,10 @@ SYMFONY_SCHEMA = """CREATE TABLE sessions (sess_id VARBINARY(128) PRIMARY KEY, s
 DATABASE = "--sql=schema.sql", "--dialect=mariadb"
 OPTION = "--private-middleware"
 BOTH = "PASSED within bounds. Not checked: the session, and whether `throttle` enforces its limit."
+SESSION = "PASSED within bounds. Not checked: the session."
+THROTTLE = "PASSED within bounds. Not checked: whether `throttle` enforces its limit."
+PASSED = "PASSED: the invariant holds"
+DOUBLE_CLICK = "AB=GET /form"
 LOCKED = "return locked(add(...)) ?: back()->with('error', 'Please wait.');"
 ATOMIC = "Redis::incrby('total', 10); return 'Added';"
 
@@ -92,12 +96,12 @@ def laravel(tmp_path, monkeypatch):
     (tmp_path / "bootstrap/cache").mkdir(parents=True)
 
     def write(
-        route, limit=60, store="redis", settings="", boot="", middleware="", counts_the_form=False
+        route, limit="", store="redis", settings="", boot="", middleware="", counts_the_form=False
     ):
         values = {
             "ROUTE": route,
-            "UNCOUNTED": "none" if counts_the_form else "throttle:LIMIT,1",
-            "LIMIT": str(limit),
+            "UNCOUNTED": "none" if counts_the_form else "THROTTLE",
+            "THROTTLE": limit and f"throttle:{limit}",
             "STORE": store,
             "SETTINGS": settings,
             "BOOT": boot,
@@ -121,20 +125,56 @@ def check(*options, before="GET /form", pauses=0):
     return " ".join(result.stdout.split())
 
 
-def test_a_correct_route_is_undecided_and_passes_with_the_printed_option(laravel):
+def test_a_refusal_passes_with_no_option_although_it_overwrites_the_flash_message(laravel):
+    laravel("return locked(add(...)) ?: back()->withErrors('Please wait.');", limit="60,1")
+    report = check(before=DOUBLE_CLICK)
+    assert report.startswith(THROTTLE) and "which flash message stays" in report, report
+
+
+def test_a_flash_message_that_may_claim_success_needs_an_option(laravel):
     laravel(LOCKED)
-    doubt = check(before="AB=GET /form")
-    assert doubt.startswith("UNDECIDED: A schedule does not match"), doubt
+    doubt = check(before=DOUBLE_CLICK)
+    assert doubt.startswith("UNDECIDED") and 'add --output "compare"' in doubt, doubt
+    assert check("--output=compare", before=DOUBLE_CLICK).startswith(PASSED)
+    report = check(OPTION, before=DOUBLE_CLICK)
+    assert report.startswith(SESSION) and "Please wait." in report, report
+
+
+def test_an_encrypted_session_is_undecided_and_passes_with_the_option(laravel):
+    route = "return locked(add(...)) ?: abort(409);"
+    laravel(route, settings="'session.encrypt' => true,")
+    doubt = check()
+    assert "stores: the session." in doubt and "may have a bug" not in doubt, doubt
+    assert "total" in doubt.partition("Data that agrees:")[2].partition("Servers")[0]
     assert f"Next: To check the rest, add {OPTION}." in doubt and "--ignore" not in doubt
-    report = check(OPTION, before="AB=GET /form")
-    assert report.startswith(BOTH) and "Please wait." in report, report
+    assert check(OPTION).startswith(SESSION)
 
 
-def test_the_data_of_a_route_that_refuses_clearly_is_not_blamed(laravel):
-    laravel("return locked(add(...)) ?: abort(409);")
-    report = check()
-    assert report.startswith("UNDECIDED") and "may have a bug" not in report, report
-    assert "total" in report.partition("Data that agrees:")[2].partition("Servers")[0]
+def test_one_serial_run_must_explain_the_data_and_the_flash_messages(laravel):
+    opens = "$first = Redis::setnx('open', 1); Redis::set('owner', session()->getId());"
+    laravel(f"{opens} return back()->with('status', $first ? 'Opened.' : 'Taken over.');")
+    assert "with 'status: Opened.' in its session, but would have got 'status: Taken" in check()
+
+
+@pytest.mark.parametrize("options", [(), (OPTION,)])
+def test_an_outdated_flash_message_may_not_survive(laravel, options):
+    laravel("return back()->with('status', Redis::incr('clicks') % 2 ? 'On.' : 'Off.');")
+    report = check(*options, before=DOUBLE_CLICK)
+    assert report.startswith("FAILED") and '"On.";}"; at the end' in report, report
+
+
+def test_the_winners_message_may_survive_and_both_may_make_the_same_change(laravel):
+    sent = "session()->pull('coupon') && Redis::setnx('order', 1)"
+    laravel(f"return {sent} ? back()->with('status', 'Sent.') : back()->withErrors('Too late.');")
+    assert check(before=DOUBLE_CLICK).startswith(PASSED)
+
+
+@pytest.mark.needs("mariadb")
+def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel):
+    route = "Redis::set('key', $key = Str::random(40)); session(['key' => $key]); return 'Done';"
+    laravel(route, store="database")
+    report = check(*DATABASE, before=DOUBLE_CLICK)
+    assert report.startswith(("FAILED", "UNDECIDED")) and '"key"' in report, report
 
 
 @pytest.mark.parametrize("options", [(), (OPTION,)])
@@ -150,7 +190,7 @@ def test_the_headline_names_the_data_although_the_session_differs_too(laravel):
 
 
 def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
-    laravel(LOCKED)
+    laravel(LOCKED, limit="60,1")
     report = check(OPTION, pauses=1)
     assert report.startswith("FAILED") and "Expired lease" in report, report
     assert "Left out: the session and the count of `throttle`." in report
@@ -168,14 +208,15 @@ def test_a_loser_that_does_not_say_so_is_not_excused(laravel, loser):
 def test_without_the_option_missing_work_is_not_blamed_on_the_middleware_alone(laravel):
     laravel("return locked(add(...)) ?: back()->with('status', 'Added.');")
     report = check()
-    assert "so your own code may have a bug" in report, report
+    assert "Reason: work_missing" in report, report
     assert "total" in report.partition("Data that differs:")[2].partition("Data that agrees")[0]
 
 
 def test_a_loser_may_not_spend_what_is_in_its_session(laravel):
     laravel(f"session()->pull('coupon'); {LOCKED}")
     assert "still wrote to coupon in its session" in check(OPTION)
-    assert check(OPTION, "--ignore=sessions").startswith(BOTH)
+    assert "still wrote to coupon in its session" in check("--output=compare", before=DOUBLE_CLICK)
+    assert check(OPTION, "--ignore=sessions").startswith(SESSION)
 
 
 def test_a_wrong_value_in_a_private_session_is_shown(laravel):
@@ -193,19 +234,20 @@ def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, setting
 
 
 def test_without_the_option_a_cart_is_not_excused_by_the_throttle(laravel):
-    laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}")
+    laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}", limit="60,1")
     assert check(before="AB=GET /form").startswith("FAILED")
 
 
 def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
-    laravel("session('paid') || Redis::incr('total'); return back()->with('paid', true);")
+    route = "session('paid') || Redis::incr('total'); return back()->with('paid', true);"
+    laravel(route, limit="60,1")
     report = check(OPTION, before="AB=GET /form")
     assert report.startswith("FAILED") and "because what B does depends on" in report, report
     assert "Left out: the count of `throttle`." in report
 
 
 def test_a_limit_that_is_reached_stays_in_the_search(laravel):
-    laravel(ATOMIC, limit=1)
+    laravel(ATOMIC, limit="1,1")
     assert check().startswith("FAILED")
     report = check(OPTION)
     assert report.startswith("FAILED") and "because B reaches its limit" in report, report
@@ -214,39 +256,37 @@ def test_a_limit_that_is_reached_stays_in_the_search(laravel):
 @pytest.mark.parametrize(
     "store", ["redis", pytest.param("database", marks=pytest.mark.needs("mariadb"))]
 )
-@pytest.mark.parametrize("options", [(), (OPTION,)])
-def test_the_applications_own_limiter_still_fails(laravel, store, options):
+def test_the_applications_own_limiter_still_fails(laravel, store):
     route = "abort_if(RateLimiter::tooManyAttempts('texts', 1), 429); RateLimiter::hit('texts');"
-    laravel(f"{route} {ATOMIC}", store=store)
+    laravel(f"{route} {ATOMIC}", limit="60,1", store=store)
     database = DATABASE if store == "database" else ()
-    report = check(*options, *database)
+    report = check(OPTION, *database)
     assert report.startswith("FAILED") and "Still shared" not in report, report
 
 
 @pytest.mark.needs("mariadb")
 def test_state_in_the_database_may_expire_during_a_pause(laravel):
-    laravel(ATOMIC, store="database", counts_the_form=True)
+    laravel(ATOMIC, limit="60,1", store="database", counts_the_form=True)
     assert check(OPTION, *DATABASE, "--deadline=61000", pauses=1).startswith(BOTH)
 
 
 @pytest.mark.needs("mariadb")
-def test_a_lock_in_the_database_is_undecided_and_passes_with_the_option(laravel):
+def test_a_lock_beside_the_throttle_in_the_database_passes(laravel):
     route = "Cache::get('settings'); return locked(add(...)) ?: abort(409);"
-    laravel(route, store="database")
-    assert "Reason: shared_middleware" in check(*DATABASE)
-    assert check(OPTION, *DATABASE).startswith(BOTH)
+    laravel(route, limit="60,1", store="database")
+    assert check(*DATABASE).startswith(THROTTLE)
 
 
 @pytest.mark.needs("mariadb")
 def test_a_database_that_holds_only_the_sessions_was_used(laravel):
-    laravel(ATOMIC, store="database", settings="'cache.limiter' => 'redis',")
-    assert check(OPTION, *DATABASE).startswith(BOTH)
+    laravel(ATOMIC, store="database")
+    assert check(OPTION, *DATABASE).startswith(SESSION)
 
 
 @pytest.mark.needs("mariadb")
 def test_a_throttle_with_short_keys_in_the_database_stays(laravel):
     unhashed = "Illuminate\\Routing\\Middleware\\ThrottleRequests::shouldHashKeys(false);"
-    laravel(ATOMIC, store="database", settings="'cache.prefix' => '',", boot=unhashed)
+    laravel(ATOMIC, "60,1", "database", settings="'cache.prefix' => '',", boot=unhashed)
     assert "because its keys are too short" in check(OPTION, *DATABASE)
 
 
@@ -259,7 +299,7 @@ def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch):
     assert not report.startswith("FAILED") and "because A locks its row" in report, report
 
 
-def test_a_plain_failure_costs_no_extra_runs(laravel):
+def test_a_request_without_middleware_costs_no_extra_runs(laravel):
     laravel("return add();", settings="'session.driver' => 'array',")
     worker = request("app.php", "GET /add")
     middleware_steps = []
@@ -287,25 +327,22 @@ def test_a_use_of_the_session_that_only_a_race_reaches_is_a_doubt(laravel):
     assert "in a way that no serial run does" in check(OPTION)
 
 
-@pytest.mark.parametrize(
-    ("middleware", "moves"), [("", 12), ("fn ($each) => $each->throttleWithRedis()", 7)]
-)
-def test_a_search_that_gives_up_prints_the_option(laravel, middleware, moves):
-    laravel(ATOMIC, middleware=middleware)
-    report = check(f"--moves={moves}")
-    assert f"Quicker check: {OPTION} leaves out the session and the count of" in report, report
+def test_a_search_that_gives_up_prints_the_option(laravel):
+    laravel(ATOMIC, limit="60,1", middleware="fn ($each) => $each->throttleWithRedis()")
+    report = check("--moves=3")
+    assert f"Quicker check: {OPTION} leaves out the session, unless" in report, report
     assert OPTION + " leaves" not in check("--moves=1", OPTION)
 
 
 def test_the_lock_check_and_the_json_name_what_was_left_out(laravel):
-    laravel(LOCKED)
+    laravel(LOCKED, limit="60,1")
     report = check(OPTION, "--check=correct-lock")
     assert report.startswith(f"{BOTH} Otherwise: ") and "total-lock" in report, report
     assert json.loads(check(OPTION, "--json"))["private_middleware"] == ["session", "throttle"]
 
 
 def test_python_has_the_same_option_and_replays_with_it(laravel):
-    laravel("return add();", settings="'session.driver' => 'array',")
+    laravel("return add();", limit="60,60", settings="'session.driver' => 'array',")
     worker = request("app.php", "GET /add")
     options = {"check": serializable_outcome, "private_middleware": True}
     failure = explore(worker, pauses=0, first=True, **options)

@@ -180,7 +180,8 @@ LEFT_OUT = (
         "It gets the status of a success with another body or redirect, such as 200 with "
         '"Try again". If your clients read that as a refusal, add `--output compare`. This row is '
         "then skipped, so a busy lock, for example, can excuse the request. So it is for a "
-        "redirect with its own flash message, under `--private-middleware`."),
+        "redirect with `withErrors()` or, under `--private-middleware`, any flash message of its "
+        "own."),
     Row(FAILED | UNCLEAR,
         lambda w: w.failure and not (w.saw_temporary_value and w.has_serial_failure()), _SWALLOWED,
         "It catches an SQL conflict and does not retry. This row does not apply if a serial run "

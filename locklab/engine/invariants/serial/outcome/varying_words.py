@@ -24,8 +24,10 @@ To *normalize* a text, a time hole gets its serial value, and a random hole gets
 Tokens may be renamed, so the only difference that remains is the seat.
 
 The delay is 1 ms more than the time that passed in the schedule, so without a pause, a time of day
-must be exact. A number may change only as far as it did in a repetition. A timestamp and a value
-that is also in the data never count, because the data's comparison has stricter rules for them.
+must be exact. So must a word that keeps its new value after a still longer delay, because it
+depends on a deadline, as a sale's price does. A number may change only as far as it did in a
+repetition. A timestamp and a value that is also in the data never count, because the data's
+comparison has stricter rules for them.
 """
 
 from __future__ import annotations
@@ -58,6 +60,7 @@ _LONG_VALUE = re.compile(r"(?=[\w-]*\d)[\w-]{8,}|[\w+/=%-]{16,}")
 _DISTINCTIVE = re.compile(r"[\w-]{8,}")
 #: If more words are replaced by a different number of words, the response has another meaning.
 _MAX_PHRASE = 9
+_FURTHER_MS = 61_000  # changes the minute and the second
 
 
 class Normalized(NamedTuple):
@@ -166,8 +169,14 @@ class VaryingWords:
             stored = self._stored(other.store_state)
             return {at: new for at, new in changes if not _gains_data(words[at], new, stored)}
 
-        late = changes_in(self._runs_after(elapsed_ms + 1))
-        slow = changes_in(self._runs_after(0, elapsed_ms + 1))
+        def timed(repeat: Callable[[int], RunsByOrder]) -> dict[int, str]:
+            changes = changes_in(repeat(elapsed_ms + 1))
+            if not (changes and elapsed_ms):
+                return changes
+            again = changes_in(repeat(2 * elapsed_ms + _FURTHER_MS))
+            return {index: text for index, text in changes.items() if again.get(index) != text}
+
+        late, slow = timed(self._runs_after), timed(functools.partial(self._runs_after, 0))
         reseeded = changes_in(self._reseeded_runs())
         varying = {index: _Word(words[index]) for index in late | slow | reseeded}
         for index, text in late.items():
