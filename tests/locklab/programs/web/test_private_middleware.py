@@ -177,18 +177,21 @@ def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel):
     assert report.startswith(("FAILED", "UNDECIDED")) and '"key"' in report, report
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("options", [(), (OPTION,)])
 def test_a_lost_update_is_blamed_on_the_applications_data(laravel, options):
     laravel("return add();")
     assert check(*options).startswith("FAILED: laravel-database-total is 10")
 
 
+@pytest.mark.repeat
 def test_the_headline_names_the_data_although_the_session_differs_too(laravel):
     spend = "Redis::incrby('total', session()->pull('coupon') ? 10 : 0);"
     laravel(f"{spend} return back()->with('total', Redis::get('total'));")
     assert check(before="AB=GET /form").startswith("FAILED: laravel-database-total is 20")
 
 
+@pytest.mark.repeat
 def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
     laravel(LOCKED, limit="60,1")
     report = check(OPTION, pauses=1)
@@ -196,6 +199,7 @@ def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
     assert "Left out: the session and the count of `throttle`." in report
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "loser",
     ["back()", "redirect('/elsewhere')", "redirect('/elsewhere')->with('status', 'Added.')"],
@@ -224,6 +228,7 @@ def test_a_wrong_value_in_a_private_session_is_shown(laravel):
     assert "with 'order=2' in its session, but would have got 'order=1'" in check(OPTION)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("settings", ["", "'session.encrypt' => true,"])
 def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, settings):
     laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}", settings=settings)
@@ -233,6 +238,7 @@ def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, setting
     assert settings or report.startswith("FAILED")
 
 
+@pytest.mark.repeat
 def test_without_the_option_a_cart_is_not_excused_by_the_throttle(laravel):
     laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}", limit="60,1")
     assert check(before="AB=GET /form").startswith("FAILED")
@@ -249,10 +255,16 @@ def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
 def test_a_limit_that_is_reached_stays_in_the_search(laravel):
     laravel(ATOMIC, limit="1,1")
     assert check().startswith("FAILED")
+
+
+@pytest.mark.repeat
+def test_the_option_says_why_a_limit_stays(laravel):
+    laravel(ATOMIC, limit="1,1")
     report = check(OPTION)
     assert report.startswith("FAILED") and "because B reaches its limit" in report, report
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "store", ["redis", pytest.param("database", marks=pytest.mark.needs("mariadb"))]
 )
@@ -278,12 +290,14 @@ def test_a_lock_beside_the_throttle_in_the_database_passes(laravel):
 
 
 @pytest.mark.needs("mariadb")
+@pytest.mark.repeat
 def test_a_database_that_holds_only_the_sessions_was_used(laravel):
     laravel(ATOMIC, store="database")
     assert check(OPTION, *DATABASE).startswith(SESSION)
 
 
 @pytest.mark.needs("mariadb")
+@pytest.mark.repeat
 def test_a_throttle_with_short_keys_in_the_database_stays(laravel):
     unhashed = "Illuminate\\Routing\\Middleware\\ThrottleRequests::shouldHashKeys(false);"
     laravel(ATOMIC, "60,1", "database", settings="'cache.prefix' => '',", boot=unhashed)
@@ -308,6 +322,7 @@ def test_a_request_without_middleware_costs_no_extra_runs(laravel):
     assert not middleware_steps
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("route", "obstacle"),
     [
@@ -334,6 +349,7 @@ def test_a_search_that_gives_up_prints_the_option(laravel):
     assert OPTION + " leaves" not in check("--moves=1", OPTION)
 
 
+@pytest.mark.repeat
 def test_the_lock_check_and_the_json_name_what_was_left_out(laravel):
     laravel(LOCKED, limit="60,1")
     report = check(OPTION, "--check=correct-lock")

@@ -67,7 +67,8 @@ def test_a_user_who_is_refused_after_a_deadline_may_still_be_logged_in(check):
     assert report.startswith("PASSED") and "stalls of over 1 day" in report, report
 
 
-@pytest.mark.parametrize("grace_s", ["0", "10800"])
+@pytest.mark.sample(1)
+@pytest.mark.parametrize("grace_s", ["10800", "0"])
 def test_a_deadline_that_changes_only_the_body_is_tried(check, grace_s):
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
     report = check(PRICE.replace("GRACE", grace_s) + route)
