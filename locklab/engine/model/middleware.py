@@ -94,3 +94,8 @@ class Separation:
     def watched(self) -> tuple[Recording, ...]:
         """Those of the sessions that requests bring with them. Their flash messages are results."""
         return tuple(e for e in self.shared if e.kind is Middleware.SESSION and not e.is_new)
+
+    @property
+    def session_names(self) -> frozenset[str]:
+        """The keys and rows of the `watched` sessions."""
+        return frozenset().union(*(each.written for each in self.watched))

@@ -74,11 +74,11 @@ def is_encrypted(payload: bytes) -> bool:
     return False
 
 
-def read_django_messages(cookie: str) -> list[str]:
-    """Return the texts in the cookie in which Django keeps flash messages, if it can be read."""
-    signed = _SIGNED.fullmatch(cookie.encode())
+def read_django_messages(stored: str) -> list[str]:
+    """Return the texts of Django's flash messages in a cookie or a session, if they can be read."""
+    signed = _SIGNED.fullmatch(stored.encode())
     try:
-        messages = json.loads(_unsigned(signed)) if signed else []
+        messages = json.loads(_unsigned(signed) if signed else stored)
         return [str(text) for _marker, _is_safe, _level, text, *_ in messages]
     except (ValueError, TypeError, RecursionError, zlib.error):
         return []

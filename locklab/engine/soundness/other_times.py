@@ -33,14 +33,19 @@ class RunAt:
         self._serial, self._start = serial, serial.start
         if at_ms:
             self._start = serial.space.store_states.advance_time(serial.start, at_ms).store_state
-        self._run = run = serial.try_alone(worker, self._start)
+        if at_ms > 0:  # An expired session would hide whatever else the time changes.
+            self._run = run = serial.try_arriving(worker, serial.start, at_ms)
+        else:
+            self._run = run = serial.try_alone(worker, self._start)
         self.steps = run.steps if run else ()
         self.commands = [step.command for step in self.steps if step.command]
         self.event_names = {event.name for event in run.events} if run else set()
 
     def writes(self) -> list[Write]:
-        """Return the net changes to the data."""
-        return self._changes(self._start, self._run.store_state) if self._run else []
+        """Return the net changes to the data, other than a request's session."""
+        changes = self._changes(self._start, self._run.store_state) if self._run else []
+        sessions = self._serial.space.store_states.middleware.session_names
+        return [each for each in changes if each.record.location[0] not in sessions]
 
     def work(self) -> list[Write]:
         """Return the writes that do more than move a timestamp or refill a cache."""

@@ -12,7 +12,7 @@ Each worker is therefore run alone around a few of the times in the initial data
 If it makes a write that it made in no schedule, `stages` adds that time as a deadline and searches
 again. Whatever is still not reached becomes a warning, because correct code has idle guards too.
 
-Names play no part: `repair_jobs` may be business data, so an expired session is searched as well.
+Names play no part, because `repair_jobs` may be business data. A request's user stays logged in.
 
 Known gap: work that is due only in a period that is never tried is missed, such as a reminder three
 to two days before an expiry. So is work on a row that another worker has yet to write, if that row

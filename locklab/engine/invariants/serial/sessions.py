@@ -9,10 +9,11 @@ as a part of its response. That leaves two conditions on the stored session, whi
 with the same data and responses must meet:
 
 * The lasting data, such as a cart, is the same, and so are the other columns of its row.
-* The surviving message is not outdated. In the serial run, no later request of that session changes
-  the application's data. Two clicks on a switch fail this if "off" survives, and the switch is on.
+* The surviving message is the same. After a double click, it may also be the other request's,
+  unless it is outdated: in the serial run, a later request of that session changes the data. Two
+  clicks on a switch fail this if "off" survives, and the switch is on.
 
-Known gap: a flash message may be lost, as it is whenever another page loads first.
+Known gap: a double click may lose the first message, although Symfony and Django would show both.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult, SoloRun
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.contents import differences
-from locklab.engine.model.formatting import apply_display_names, format_value
+from locklab.engine.model.formatting import apply_display_names, format_value, name_of
 from locklab.engine.model.middleware import Separation
 from locklab.engine.model.response import response_in
 from locklab.engine.model.saved_session import SavedSession
@@ -64,11 +65,12 @@ def sessions_match(
         if has_expired or not users.isdisjoint(too_late):
             continue
         ours, theirs = (_changes(start[name], key) for key in keys)
-        runs = [run for run in result.runs if run.worker in users]
-        refused = users.difference(run.worker for run in runs)
-        messages = [theirs.flash, *_current_messages(serial, runs)]
-        if ours.flash in (_flash(endings[worker]) for worker in refused):
-            messages.append(ours.flash)
+        messages = [theirs.flash]
+        if len({name_of(serial.space.reply_tree.workers[each]) for each in users}) == 1:
+            runs = [run for run in result.runs if run.worker in users]
+            refused = users.difference(run.worker for run in runs)
+            messages += _current_messages(serial, runs)
+            messages += {ours.flash} & {_flash(endings[worker]) for worker in refused}
         actual = _as_outputs(ours, keys[0])
         expected = (_as_outputs(theirs._replace(flash=each), keys[1]) for each in messages)
         if ours.unreadable or not any(

@@ -15,6 +15,11 @@ def laravel(flashed=(), page="/form", **values):
     return base64.b64encode(json.dumps(session).encode())
 
 
+def django(*texts):
+    messages = [["__json_message", 0, 20, text] for text in texts]
+    return json.dumps({"_messages": json.dumps(messages)}).encode()
+
+
 def symfony(flash, user=1):
     flashes = f'a:1:{{s:4:"note";a:1:{{i:0;s:{len(flash)}:"{flash}";}}}}' if flash else "a:0:{}"
     return f'_sf2_attributes|a:1:{{s:4:"user";i:{user};}}_symfony_flashes|{flashes}'.encode()
@@ -47,6 +52,7 @@ ERRORS = {"default": {"format": ":message", "messages": {"email": ["Taken."]}}}
         (b"\x80pickle", b"\x80other", SavedSession(unreadable=r"\x80other", spent="data")),
         (b"other", ENCRYPTED, SavedSession(unreadable=ENCRYPTED.decode())),
         (b'{"user": 1}', b'{"user": 1, "_messages": "Hi"}', SavedSession("_messages: Hi")),
+        (django("Paid."), django("Paid.", "Too late."), SavedSession("_messages: Too late.")),
     ],
 )
 def test_flash_messages_are_told_from_data(loaded, saved, expected):

@@ -77,6 +77,20 @@ $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
 $redis->set('total', $redis->get('total') + 10);
 $session->save();
 """
+SYMFONY_FLASH = """<?php
+use Symfony\\Component\\HttpFoundation\\Session\\{Session, Storage};
+
+require 'Symfony/Component/HttpFoundation/autoload.php';
+
+$redis = new Redis();
+$redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
+$handler = new Storage\\Handler\\RedisSessionHandler($redis);
+$session = new Session(new Storage\\NativeSessionStorage([], $handler));
+$session->set('user', 1);
+$redis->incr($path = $_SERVER['REQUEST_URI']);
+$path === '/form' or $session->getFlashBag()->add('notice', "Done: $path");
+$session->save();
+"""
 SYMFONY_SCHEMA = """CREATE TABLE sessions (sess_id VARBINARY(128) PRIMARY KEY, sess_data BLOB,
     sess_lifetime INT UNSIGNED, sess_time INT UNSIGNED);"""
 DATABASE = "--sql=schema.sql", "--dialect=mariadb"
@@ -167,6 +181,15 @@ def test_the_winners_message_may_survive_and_both_may_make_the_same_change(larav
     sent = "session()->pull('coupon') && Redis::setnx('order', 1)"
     laravel(f"return {sent} ? back()->with('status', 'Sent.') : back()->withErrors('Too late.');")
     assert check(before=DOUBLE_CLICK).startswith(PASSED)
+
+
+def test_another_page_may_not_erase_a_message_that_symfony_would_keep(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "app.php").write_text(SYMFONY_FLASH, "utf-8")
+    options = "--app=app.php", "--first", "--pauses=0", f"--before={DOUBLE_CLICK}"
+    command = [sys.executable, "-m", "locklab", "explore", "A=GET /pay", "B=GET /ping", *options]
+    report = subprocess.run(command, capture_output=True, text=True).stdout
+    assert report.startswith(("FAILED", "UNDECIDED")) and "_symfony_flashes" in report, report
 
 
 @pytest.mark.needs("mariadb")

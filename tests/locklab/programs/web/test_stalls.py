@@ -64,7 +64,7 @@ def test_a_request_stalls_until_its_lock_of_a_day_expires(check):
 
 def test_a_user_who_is_refused_after_a_deadline_may_still_be_logged_in(check):
     report = check("time() < $redis->get('offer') or refuse(410); $redis->incr('orders');")
-    assert report.startswith("PASSED") and "stalls of over 1 day" in report, report
+    assert report.startswith("PASSED") and "stalls of over" not in report, report
 
 
 @pytest.mark.sample(1)
@@ -79,6 +79,21 @@ def test_a_price_that_ends_within_the_session_is_not_taken_for_the_time(check):
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
     report = check(PRICE.replace("GRACE", "-86000") + route, "--deadline=401000")
     assert report.startswith("UNDECIDED") and "80 and 100" in report, report
+
+
+@pytest.mark.repeat
+def test_a_login_that_expires_does_not_hide_a_later_deadline(check):
+    token = "time() < $redis->get('seen') + 600 or refuse(401);"
+    route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
+    report = check(token + PRICE.replace("GRACE", "0") + route, "--pauses=3")
+    assert report.startswith(("FAILED", "UNDECIDED")) and "1 day" in report, report
+
+
+def test_work_that_is_due_after_the_sessions_end_is_tried(check):
+    read = "$seen = $redis->get('seen'); $redis->incr('visits');"
+    bonus = "$redis->set('seen', time()); $redis->incr('bonus');"
+    report = check(f"{read} if (time() - $seen > 2 * 86400) {{ {bonus} }}")
+    assert report.startswith(("FAILED", "UNDECIDED")) and "bonus" in report, report
 
 
 def test_a_deadline_that_changes_only_an_email_is_tried(check):
