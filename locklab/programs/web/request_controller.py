@@ -20,6 +20,7 @@ from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from locklab.engine.invariants.serial.late_logins import renewed
 from locklab.engine.model import shapes
 from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended, Pending, Reply, Waiting
 from locklab.engine.model.errors import LabkitError, NotModelled, WorkerStuckInPython
@@ -86,6 +87,7 @@ class RequestController(Controller):
 
     run: ServerProcess
     start_control: Callable[[], Controller]  # starts another run of the same server
+    is_session: Callable[[Command], bool]  # whether a command uses a session that is in the search
     max_suspended = 12  # servers are large, and more of them save hardly any starts
 
     def __init__(
@@ -93,6 +95,8 @@ class RequestController(Controller):
     ) -> None:
         super().__init__(*arguments, **options)
         self.private = PrivateState(self.name, ())
+        self.is_session = lambda _: False
+        self._sent: Command | None = None
         self._is_control = False
         self._early: list[tuple[Command, bytes]] = []  # before any time has passed in a request
         self._late: dict[str, Command] = {}  # after a skip, by shape
@@ -117,11 +121,14 @@ class RequestController(Controller):
 
     def resume(self, reply: Reply, now_ms: int) -> Action:
         self._has_lost_reply |= not isinstance(reply, bytes | None)
+        if isinstance(reply, bytes) and self._sent and self.is_session(self._sent):
+            reply = renewed(self._sent, reply, now_ms)  # The user stays logged in.
         with self.run.sessions.in_place(self.run.files, self.run.policy.files):
             if isinstance(reply, bytes) and (loop := self._loop_in_pause(now_ms)):
                 action = self._resume_after_pause(loop, reply, now_ms)
             else:
                 action = super().resume(reply, now_ms)
+        self._sent = action.pending if isinstance(action.pending, Command) else None
         if self._response is None or not isinstance(action.pending, Ended):
             return action
         if self._late:

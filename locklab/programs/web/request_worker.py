@@ -11,7 +11,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from locklab.engine.model.commands import RAISED, Ended, FailedAfterResponse, Pending, Reply
+from locklab.engine.invariants.serial.private_middleware import uses_state
+from locklab.engine.model.commands import (
+    RAISED,
+    Ended,
+    FailedAfterResponse,
+    Pending,
+    Reply,
+)
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import ELLIPSIS
 from locklab.engine.model.middleware import Middleware, Recording, Separation
@@ -141,6 +148,9 @@ class RequestWorker(ExternalWorker):
         controller = RequestController(converse, name, run, *arguments, **options)
         controller.start_control = partial(self._start, name, 0, 0)
         controller.private = PrivateState(name, private or self._middleware.private)
+        controller.is_session = lambda command: any(
+            uses_state(command, each) for each in self._middleware.watched
+        )
         return controller
 
     def _converse(self, session: Session, run: ServerProcess) -> Conversation:
