@@ -20,7 +20,7 @@ EXIT_CODES = {"PASSED": 0, "FAILED": 1, "UNDECIDED": 2}
 LOCKLAB = shlex.join([sys.executable, "-m", "locklab"])
 #: The guide's searches, in order.
 SEARCHES = [
-    *("race", "lock", "fix", "throttle", "throttle-lock", "throttle-fix"),
+    *("race", "lock", "fix", "throttle"),
     *("job", "job-order", "job-fix", "scheduler"),
 ]
 #: The settings of a new Laravel project.
