@@ -25,7 +25,7 @@ class ExternalProgram(Protocol):
         has_database, has_stubs: whether it was given a database, and any HTTP stubs.
         may_stay_idle: whether it may leave Redis and its database unused, because its caller has
             made sure that it knows their addresses.
-        is_request: whether it is a web server that receives one request.
+        route: the method and path of the request that it serves, or "" if it is no web server.
         shares_memory: whether one process may serve several such workers in production.
         real_clock_reason: why it ran without virtual time, if it did.
         timestamped_command: the first command in which it then sent the real time.
@@ -38,7 +38,7 @@ class ExternalProgram(Protocol):
     has_database: bool
     has_stubs: bool
     may_stay_idle: bool
-    is_request: bool
+    route: str
     shares_memory: bool
     real_clock_reason: str | None
     timestamped_command: Command | None
@@ -117,7 +117,7 @@ def is_external(worker: Any) -> TypeGuard[AbstractContextManager[Any]]:
 
 
 def has_request(workers: Iterable[Any]) -> bool:
-    return any(program.is_request for program in external_programs(workers))
+    return any(program.route for program in external_programs(workers))
 
 
 def external_programs(workers: Iterable[Any]) -> list[ExternalProgram]:

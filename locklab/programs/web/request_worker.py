@@ -35,7 +35,7 @@ from locklab.programs.web.application import Application, parse_application
 from locklab.programs.web.private_state import PrivateState, sender_of
 from locklab.programs.web.request_controller import Conversation, RequestController
 from locklab.programs.web.server_process import ServerProcess
-from locklab.programs.web.session import Session
+from locklab.programs.web.session import Session, path_of
 from locklab.programs.web.session_use import with_flash
 from locklab.programs.web.syntax import Request, parse_request
 from locklab.programs.worker import ExternalWorker, build_worker, emit_events
@@ -65,7 +65,7 @@ class RequestWorker(ExternalWorker):
         self.app, self.request, self.before = app, request, tuple(before)
         self.sessions: dict[str, Session] = {}
         self._middleware = Separation()
-        self.is_request = True
+        self.route = f"{request.method} {path_of(request)}"
         self.shares_memory = not app.is_php
         self._watches_exceptions = False  # `ServerProcess` adds the wrapper
 

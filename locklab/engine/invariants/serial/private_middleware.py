@@ -28,7 +28,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from http import HTTPStatus
 from itertools import chain, product
 
@@ -56,6 +56,8 @@ _BRIEF_WINDOW_MS = 60_000
 _TOO_MANY = HTTPStatus.TOO_MANY_REQUESTS
 #: The runs of the workers in one serial order. None stands for a worker that never finishes.
 _Order = list[SoloRun | None]
+#: The middleware's steps, by a route and its commands. Finding them costs a run.
+_Senders = dict[Hashable, dict[int, Middleware]]
 
 
 def signature_of(command: Command, names: frozenset[bytes]) -> Signature:
@@ -72,8 +74,9 @@ def uses_state(command: Command, recording: Recording) -> bool:
 
 
 def find_middleware(serial: SerialExecutions) -> Separation:
-    """Return the recordings of all requests, with nothing left out. This costs a run of each."""
-    found = tuple(chain(*(_record(serial, name) for name in serial.space.worker_names)))
+    """Return the recordings of all requests, with nothing left out."""
+    known: _Senders = {}
+    found = tuple(chain(*(_record(serial, name, known) for name in serial.space.worker_names)))
     return Separation(found, dict.fromkeys((each.kind for each in found), "it was not tested"))
 
 
@@ -115,7 +118,7 @@ def _names_in(command: Command) -> frozenset[bytes]:
     return frozenset(chain(*map(_NAME.findall, chain(literals, parameters))))
 
 
-def _record(serial: SerialExecutions, worker: str) -> Iterator[Recording]:
+def _record(serial: SerialExecutions, worker: str, known: _Senders) -> Iterator[Recording]:
     programs = external_programs([serial.space.reply_tree.workers[worker]])
     run = serial.try_alone(worker, serial.start) if has_request(programs) else None
     if run is None or not response_in(run.ended) or not any(map(_may_be_middleware, run.steps)):
@@ -123,7 +126,11 @@ def _record(serial: SerialExecutions, worker: str) -> Iterator[Recording]:
     steps = tuple(step_of(number, step) for number, step in enumerate(run.steps, 1))
     start = serial.contents(serial.start)
     trace = Trace(worker, (worker,), steps, {}, None, None, None, "", True, start, start_s())
-    senders = programs[0].middleware_steps(worker, trace)
+    sent = (step.command for step in run.steps if step.command)
+    path = programs[0].route, *(Request.of(e) if e.statement else e.name for e in sent)
+    if path not in known:
+        known[path] = programs[0].middleware_steps(worker, trace)
+    senders = known[path]
     for kind in Middleware:
         own = [step.transition for step in steps if senders.get(step.number) is kind]
         if not own and kind is Middleware.SESSION:

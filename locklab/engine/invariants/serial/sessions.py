@@ -9,7 +9,7 @@ as a part of its response. That leaves two conditions on the stored session, whi
 with the same data and responses must meet:
 
 * The lasting data, such as a cart, is the same, and so are the other columns of its row.
-* The surviving message is the same. After a double click, it may also be the other request's,
+* The surviving message is the same. If the requests have one route, it may also be another's,
   unless it is outdated: in the serial run, a later request of that session changes the data. Two
   clicks on a switch fail this if "off" survives, and the switch is on.
 
@@ -24,7 +24,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult, SoloRun
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.contents import differences
-from locklab.engine.model.formatting import apply_display_names, format_value, name_of
+from locklab.engine.model.external import external_programs
+from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.engine.model.middleware import Separation
 from locklab.engine.model.response import response_in
 from locklab.engine.model.saved_session import SavedSession
@@ -66,7 +67,8 @@ def sessions_match(
             continue
         ours, theirs = (_changes(start[name], key) for key in keys)
         messages = [theirs.flash]
-        if len({name_of(serial.space.reply_tree.workers[each]) for each in users}) == 1:
+        programs = external_programs(serial.space.reply_tree.workers[each] for each in users)
+        if len({each.route for each in programs}) == 1:
             runs = [run for run in result.runs if run.worker in users]
             refused = users.difference(run.worker for run in runs)
             messages += _current_messages(serial, runs)
