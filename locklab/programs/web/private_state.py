@@ -10,12 +10,11 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from locklab.engine.invariants.serial.late_logins import renewed
 from locklab.engine.invariants.serial.private_middleware import signature_of, uses_state
 from locklab.engine.model.commands import Command
 from locklab.engine.model.middleware import Middleware, Recording, Signature
 from locklab.engine.model.saved_session import SavedSession
-from locklab.programs.web.session_use import SessionUse
+from locklab.programs.web.session_use import SessionUse, renewed
 
 #: These match the files of a call stack, one on each line, innermost first.
 _SENDERS = {
@@ -71,7 +70,7 @@ class PrivateState:
                 reply = replies[min(self._sent[signature], len(replies) - 1)]
                 self._sent[signature] += 1
                 if recording.kind is Middleware.SESSION:
-                    reply = renewed(command, reply, now_ms)  # The user stays logged in.
+                    reply = renewed(command, reply, now_ms)
                     self._session.note(command, reply)
                 return reply
         if any(uses_state(command, each) for each in self._recordings):

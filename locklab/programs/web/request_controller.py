@@ -20,7 +20,6 @@ from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from locklab.engine.invariants.serial.late_logins import renewed
 from locklab.engine.model import shapes
 from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended, Pending, Reply, Waiting
 from locklab.engine.model.errors import LabkitError, NotModelled, WorkerStuckInPython
@@ -38,6 +37,7 @@ from locklab.programs.web.exchange import Exchange, InvalidResponse, RawResponse
 from locklab.programs.web.private_state import PrivateState
 from locklab.programs.web.results import result_of
 from locklab.programs.web.server_process import ServerProcess
+from locklab.programs.web.session_use import renewed
 from locklab.programs.web.syntax import Request
 from locklab.programs.web.threads import Thread
 
@@ -122,7 +122,7 @@ class RequestController(Controller):
     def resume(self, reply: Reply, now_ms: int) -> Action:
         self._has_lost_reply |= not isinstance(reply, bytes | None)
         if isinstance(reply, bytes) and self._sent and self.is_session(self._sent):
-            reply = renewed(self._sent, reply, now_ms)  # The user stays logged in.
+            reply = renewed(self._sent, reply, now_ms)
         with self.run.sessions.in_place(self.run.files, self.run.policy.files):
             if isinstance(reply, bytes) and (loop := self._loop_in_pause(now_ms)):
                 action = self._resume_after_pause(loop, reply, now_ms)

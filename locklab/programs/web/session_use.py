@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+import math
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -11,6 +13,8 @@ from locklab.engine.model.commands import Command, Pending, Reply
 from locklab.engine.model.middleware import READS, Recording
 from locklab.engine.model.response import Response
 from locklab.engine.model.saved_session import SavedSession
+from locklab.engine.model.timestamps import DAY_S
+from locklab.engine.search.time_experiments import postponed
 from locklab.stores.sql_commands import extract_values
 
 _WRITES = {"SET", "SETEX", "PSETEX", "UPDATE", "INSERT"}
@@ -50,6 +54,12 @@ def with_flash(
     changes = use.changes
     spent = "" if changes.unreadable else changes.spent
     return response.with_session(SavedSession(changes.flash, spent=spent, is_shared=True))
+
+
+def renewed(command: Command, reply: bytes, now_ms: int) -> bytes:
+    """Move the times in a session's row past the present, so that its user stays logged in."""
+    days = math.ceil(now_ms / (DAY_S * 1_000)) if command.statement else 0
+    return postponed(reply, itertools.repeat(days))
 
 
 def _values_in(reply: Any) -> Iterator[bytes]:

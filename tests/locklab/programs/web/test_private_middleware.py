@@ -193,6 +193,15 @@ def test_another_page_may_not_erase_a_message_that_symfony_would_keep(tmp_path, 
 
 
 @pytest.mark.needs("mariadb")
+def test_a_user_with_a_database_session_is_still_logged_in_on_the_next_day(laravel):
+    route = "abort_unless(session('coupon'), 401); $isDue = time() > START + 86400;"
+    add = "$isDue ? add() : Redis::incrby('total', 10); return 'Added';"
+    laravel(f"{route} {add}", store="database", boot="const START = 1767225600;")
+    report = check(*DATABASE, "--deadline=90000000", "--start=1767225600", pauses=1)
+    assert report.startswith("FAILED: laravel-database-total is 10"), report
+
+
+@pytest.mark.needs("mariadb")
 def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel):
     route = "Redis::set('key', $key = Str::random(40)); session(['key' => $key]); return 'Done';"
     laravel(route, store="database")
