@@ -210,3 +210,10 @@ def test_a_losers_key_against_double_clicks_is_a_leftover():
 def test_a_losers_permanent_or_overwritten_key_is_data(options):
     book = books_a_seat(lambda me: me.redis.set(f"click:{me.name}", 1, **options))
     assert check(book).verdict is Verdict.VIOLATED
+
+
+def test_a_done_marker_of_a_worker_whose_work_is_missing_is_no_leftover():
+    def handle(me):
+        return me.redis.set(f"seen:{me.name}", 1, nx=True, ex=60) and correct(pay, busy)(me)
+
+    assert check(handle).verdict is Verdict.VIOLATED
