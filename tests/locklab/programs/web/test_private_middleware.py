@@ -276,6 +276,11 @@ def test_without_the_option_a_cart_is_not_excused_by_the_throttle(laravel):
     assert check(before="AB=GET /form").startswith("FAILED")
 
 
+def test_a_lost_cart_fails_although_the_response_shows_it_too(laravel):
+    laravel("session()->push('cart', 'tea'); return ['items' => count(session('cart'))];")
+    assert check(before=DOUBLE_CLICK).startswith("FAILED")
+
+
 def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
     route = "session('paid') || Redis::incr('total'); return back()->with('paid', true);"
     laravel(route, limit="60,1")
