@@ -66,7 +66,8 @@ def sessions_match(
         if has_expired or not users.isdisjoint(too_late):
             continue
         ours, theirs = (_changes(start[name], key) for key in keys)
-        messages = [theirs.flash]
+        # The message of a session's only user is compared as a part of its response.
+        messages = [theirs.flash if len(users) > 1 else ours.flash]
         programs = external_programs(serial.space.reply_tree.workers[each] for each in users)
         if len({each.route for each in programs}) == 1:
             runs = [run for run in result.runs if run.worker in users]
