@@ -126,8 +126,8 @@ class DryRunResult:
         run_s = self._seconds_per_run or 0
         if self._setup_s + _RUNS_TO_PASS * run_s > self.seconds_max:
             yield (
-                "A search may run out of time. Increase --seconds, or start with --first "
-                "--pauses 0, which needs fewer runs but lets no lock expire."
+                "A search may run out of time. Increase --seconds, or start with --pauses 0, which "
+                "needs fewer runs but lets no lock expire."
             )
         if (steps := sum(len(run.steps) for run in self._runs)) > self.moves_max:
             yield (

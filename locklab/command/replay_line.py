@@ -15,6 +15,10 @@ from locklab.engine.model.redaction import without_password
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.timestamps import EPOCH_S
 
+_LARAVEL_SETTINGS = (
+    *("CACHE_STORE", "CACHE_DRIVER", "SESSION_DRIVER"),
+    *("QUEUE_CONNECTION", "MAIL_MAILER"),
+)
 _arguments: ContextVar[list[str] | None] = ContextVar("arguments", default=None)
 
 
@@ -41,7 +45,7 @@ def command_line(*extra_options: str, start_s: int = EPOCH_S, without: tuple[str
         extra_options = ("--start", format_start(start_s), *extra_options)
     worker = map(without_password, words[end:])
     options = _search_options(words[:end], without)
-    return shlex.join([*_executable(), *options, *extra_options, *worker])
+    return shlex.join([*_settings(), *_executable(), *options, *extra_options, *worker])
 
 
 def _search_options(arguments: list[str], without: tuple[str, ...]) -> Iterator[str]:
@@ -60,6 +64,12 @@ def _search_options(arguments: list[str], without: tuple[str, ...]) -> Iterator[
 def _is_one_of(name: str, *options: str) -> bool:
     """Abbreviations count too. argparse has already rejected the ambiguous ones."""
     return name.startswith("--") and any(option.startswith(name) for option in options)
+
+
+def _settings() -> list[str]:
+    """A user who has typed these before the command would lose them by pasting the replay."""
+    given = [f"{name}={os.environ[name]}" for name in _LARAVEL_SETTINGS if name in os.environ]
+    return ["env", *given] if given else []
 
 
 def _executable() -> list[str]:

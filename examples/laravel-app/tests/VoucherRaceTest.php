@@ -6,13 +6,7 @@ final class VoucherRaceTest extends TestCase
 {
     public function testVoucherIsRedeemedOnce(): void
     {
-        $this->assertHolds([
-            'POST /vouchers/redeem code=XMAS', '--app', 'public/index.php',
-            '--dialect', 'mariadb', '--setup', 'php artisan migrate --seed',
-            '--before', 'GET /login',
-            '--before', 'A=POST /login email=ana@example.test password=secret',
-            '--before', 'B=POST /login email=ben@example.test password=secret',
-        ]);
+        $this->assertHolds(['POST /vouchers/redeem code=XMAS', '--as', 'A=1', '--as', 'B=2']);
     }
 
     private function assertHolds(array $arguments): void
@@ -20,7 +14,7 @@ final class VoucherRaceTest extends TestCase
         // Inherit nothing else: phpunit.xml turns off the sessions, locks and queues to be checked.
         $env = ['PATH' => getenv('PATH'), 'HOME' => getenv('HOME')];
         $env += ['CACHE_STORE' => 'redis', 'MAIL_MAILER' => 'log'];
-        $command = ['locklab', 'explore', ...$arguments, '--first'];
+        $command = ['locklab', 'explore', ...$arguments];
         $output = [1 => ['pipe', 'w'], 2 => ['redirect', 1]];
         $process = proc_open($command, $output, $pipes, dirname(__DIR__), $env);
         $report = stream_get_contents($pipes[1]);

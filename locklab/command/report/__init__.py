@@ -3,15 +3,19 @@
 divergence  finds the first read whose reply differs from a serial run
 races       finds the reads in a trace that missed another worker's write
 write_skew  finds two transactions that each missed the other's write
-lock_upgrades  finds the shared row lock, or the order of locks, behind a deadlock
+lock_upgrades  finds the gap, the shared row lock or the order of locks behind a deadlock
 failed_statements  finds out whether a worker caught an SQL error, and what followed
 late_ttl    finds a key whose TTL is set by a second command
+expired_key finds a key that expires between a worker's check and its write
+early_job   finds a job that runs before its data is written or committed
 snapshots   finds a row lock that came too late for MySQL's snapshot, and MariaDB's error 1020
 autocommit  finds a row lock outside a transaction
 pauses      measures how long a worker stalls
 locks       finds an expired lease, or work outside a lock
+sql_locks   finds named locks, and rows or flags that serve as locks
 busy_lock   finds a worker that failed after it was refused a lock
-ignored_result  finds a worker that carried on after its conditional write changed no row
+ignored_result  finds a worker that carried on after its conditional write changed nothing
+removals    finds a Redis removal that came too late, because another worker took the item
 late_start  explains why a worker repeats the work without a race
 libraries   gives the fix for a lock in the terms of the user's library
 declarations  finds the user's line for a lock that Laravel acquires on its own
@@ -25,6 +29,9 @@ doubtful    selects the steps that show why a result is undecided
 folding     the steps that a report shows whatever its diagnosis
 excerpt     the steps of a trace that a report shows, with their source lines
 content     what a report says, in any format
-terminal    the report as text
+terminal    the whole report as text
+brief       the default text of a failure, which fits a screen
+ranking     orders its steps by importance
+step_summary  fits one of its steps on a line
 documents   the report as HTML and Markdown
 """

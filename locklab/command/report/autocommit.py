@@ -12,19 +12,27 @@ from locklab.stores.transactions import in_transaction_after
 
 def autocommitted_locks(trace: Trace) -> Iterator[Exchange]:
     """Yield each SELECT with FOR UPDATE or FOR SHARE that ran outside a transaction."""
-    in_transaction: dict[str, bool] = {}
+    starts = transaction_starts(trace)
+    for each in exchanges(trace):
+        statement = each.command.statement
+        is_locking = statement and statement.verb == "SELECT" and statement.access.locks
+        if is_locking and each.sent.number not in starts:
+            yield each
+
+
+def transaction_starts(trace: Trace) -> dict[int, int]:
+    """Map the step of each statement within a transaction to the step that began it."""
+    begun: dict[str, int] = {}
+    starts = {}
     for each in exchanges(trace):
         if (statement := each.command.statement) is None:
             continue
         argv, session = each.command.argvs[0], each.command.session
         client = decode_client_settings(argv) if statement.dialect.name == "mysql" else None
-        if client and client.starts_transaction:
-            in_transaction[session] = True
-        if (is_open := in_transaction_after(argv)) is not None:
-            in_transaction[session] = is_open
-        if (
-            statement.verb == "SELECT"
-            and statement.access.locks
-            and not in_transaction.get(session)
-        ):
-            yield each
+        if (is_open := in_transaction_after(argv)) is False:
+            begun.pop(session, None)
+        elif is_open or (client and client.starts_transaction):
+            begun.setdefault(session, each.sent.number)
+        if session in begun:
+            starts[each.sent.number] = begun[session]
+    return starts

@@ -19,10 +19,6 @@ class Excerpt:
     relevant: Set[int]
     sources: Mapping[int, list[SourceLine]]
 
-    @property
-    def is_whole(self) -> bool:
-        return all(map(self.is_relevant, self.trace.steps))
-
     def is_relevant(self, step: Step) -> bool:
         return step.number in self.relevant
 

@@ -31,8 +31,8 @@ class AbortedTransaction(NamedTuple):
         worker, verb = self.failed.worker, self.refused.command.name
         return (
             f"{worker} continued after its {self.failed.command.name} had failed (step "
-            f"{self.failed.sent.number}). But an error aborts a PostgreSQL transaction even if it "
-            f"is caught, so {worker}'s {verb} (step {self.refused.sent.number}) "
+            f"{self.failed.sent.number}). But even a caught error aborts a PostgreSQL transaction, "
+            f"so {worker}'s {verb} (step {self.refused.sent.number}) "
             f"{'rolled everything back' if verb == 'COMMIT' else 'failed too'}."
         )
 

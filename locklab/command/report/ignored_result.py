@@ -1,7 +1,8 @@
-"""Recognize a worker whose conditional write changes no row, and that carries on regardless.
+"""Recognize a worker whose conditional write changes nothing, and that carries on regardless.
 
-A trace does not show whether the code looks at the row count. So the worker must go on exactly as
-it does after a success, and the serial runs must show that the refusal matters.
+That is an SQL statement that matches no row, or one of the `removals` in Redis. A trace does not
+show whether the code looks at the reply. So the worker must go on exactly as it does after a
+success, and the serial runs must show that the refusal matters.
 """
 
 from __future__ import annotations
@@ -10,38 +11,73 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from typing import NamedTuple
 
+from locklab.command.report.advice import Advice
 from locklab.command.report.races import Operation, selected_values, stale_reads
+from locklab.command.report.removals import Removal, failed_removal
 from locklab.engine.invariants.serial.net_changes import has_written
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.model.commands import READ_STEP_DONE, Ended
 from locklab.engine.model.exchanges import Exchange, exchanges
+from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.response import response_in
+from locklab.engine.model.store import without_database
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.transitions import Transition
+from locklab.engine.model.violations import Breach
 
 
 class IgnoredResult(NamedTuple):
-    """The `refused` write, the other worker's that came first, and the step of the later work.
+    """The `refused` write, the other worker's that came first, and the step of the wrong work.
 
     Attributes:
         extra: the worker's steps whose command it does not send if the `winner` finishes first.
+        removal: the details, if the write is a Redis command.
     """
 
     refused: Exchange
     winner: Operation
     work: int
     extra: Set[int]
+    removal: Removal | None
 
     @property
     def steps(self) -> set[int]:
-        return {self.winner.step, self.refused.sent.number, self.work}
+        reads = (each.step for each in self.removal.reads) if self.removal else ()
+        return {self.winner.step, self.refused.sent.number, self.work, *reads}
+
+    @property
+    def anomaly(self) -> str:
+        return "check-then-act" if self.removal else "ignored result"
+
+    @property
+    def advice(self) -> Advice:
+        if not (removal := self.removal):
+            return Advice.CHECK_ROW_COUNT
+        if self.work < self.refused.sent.number and not removal.is_short_lived:
+            return Advice.CHECKLIST  # If a job were removed before its work, a crash would lose it.
+        can_test = removal.names_one_item and self.refused.command.name != "EXEC"
+        return Advice.CHECK_REMOVAL if can_test else Advice.ATOMIC_REMOVAL
+
+    @property
+    def symptom(self) -> str:
+        """What the refused write did, as a clause."""
+        worker, step = self.refused.worker, self.refused.sent.number
+        if self.removal:
+            return f"{worker}'s {self.removal.call.name} (step {step}) removed nothing"
+        return f"{worker}'s conditional {self.refused.command.name} (step {step}) matched no row"
 
     def __str__(self) -> str:
-        worker = self.refused.worker
+        worker, winner = self.refused.worker, self.winner
+        if self.removal:
+            key = apply_display_names(without_database(winner.target))
+            readers = " and ".join(f"{e.worker} (step {e.step})" for e in self.removal.reads)
+            return (
+                f'{readers} read "{key}". {winner.worker} took it '
+                f"(step {winner.step}), so {self.symptom}, but {worker} used it (step {self.work})."
+            )
         return (
-            f"{worker}'s conditional {self.refused.command.name} (step {self.refused.sent.number}) "
-            f"matched no row, because {self.winner.worker} had changed it (step "
-            f"{self.winner.step}). {worker} carried on as if it had succeeded (step {self.work})."
+            f"{self.symptom}, because {winner.worker} had changed it (step {winner.step}). "
+            f"{worker} carried on as if it had succeeded (step {self.work})."
         )
 
 
@@ -51,9 +87,9 @@ def ignored_results(
     """`is_damaged` tells whether the violation mentions the key or table of an operation."""
     if any(step.move.is_fault for step in trace.steps):
         return
-    for refused in filter(_is_refused, exchanges(trace)):
-        winner = _winner(refused, accesses)
-        if winner is None or _is_routine(refused, trace):
+    for refused in exchanges(trace):
+        removal = failed_removal(refused, accesses)
+        if not (winner := removal.winner if removal else _winner(refused, accesses, trace)):
             continue
         serial = _after_winner(refused.worker, winner.worker, trace)
         sent = {str(step.command) for step in serial}
@@ -69,18 +105,29 @@ def ignored_results(
         )
         if has_other_race or not _goes_on_as_usual(refused, winner, trace):
             continue
+        start = removal.read.exchange if removal else refused  # An item may be used first.
         own = (each for each in accesses if each.is_write and each.worker == refused.worker)
-        writes = [each for each in own if each.step > refused.sent.number]
+        writes = [each for each in own if each.step > start.sent.number]
         work = [e.step for e in writes if is_damaged(e) and (e.step in extra or not serial)]
         if not any(any(_effects_in(step, refused.worker, trace)) for step in serial):
-            later = trace.steps[refused.completed.number - 1 :]
+            later = trace.steps[start.completed.number - 1 :]
             work += (
                 e.number for e in later if any(_effects_in(e.transition, refused.worker, trace))
             )
-        if is_damaged(winner) and _from_command(refused, refused.worker, serial):
+        if not removal and is_damaged(winner) and _from_command(refused, refused.worker, serial):
             work += (each.step for each in writes)  # Its own change is missing.
+        if removal and _only_reports_it(refused.worker, serial, trace):
+            work.append(max(e.number for e in trace.steps if e.move.worker == refused.worker))
         if work:
-            yield IgnoredResult(refused, winner, work[0], extra)
+            yield IgnoredResult(refused, winner, work[0], extra, removal)
+
+
+def _only_reports_it(worker: str, serial: list[Transition], trace: Trace) -> bool:
+    """Whether the violation lies in the worker's result, which is another after the winner."""
+    violation = trace.violation
+    ended, usual = _ending(worker, [e.transition for e in trace.steps]), _ending(worker, serial)
+    is_result = violation.rule in (Breach.ENDING, Breach.RESULTS) and not violation.data
+    return bool(is_result and ended and usual and not _are_alike(ended, usual))
 
 
 def _after_winner(worker: str, winner: str, trace: Trace) -> list[Transition]:
@@ -100,8 +147,10 @@ def _is_refused(exchange: Exchange) -> bool:
     return is_guarded and not has_written(reply)
 
 
-def _winner(refused: Exchange, accesses: list[Operation]) -> Operation | None:
-    """Return the last write to the row that the statement looked for, if it is another worker's."""
+def _winner(refused: Exchange, accesses: list[Operation], trace: Trace) -> Operation | None:
+    """Return the last write to the row that a statement sought in vain, if another worker's."""
+    if not _is_refused(refused) or _is_routine(refused, trace):
+        return None
     assert refused.command.statement
     table, at = refused.command.statement.access.target or "", refused.completed.number
     sought = Operation(refused, table, False, at, selected_values(refused.command))
@@ -131,8 +180,9 @@ def _goes_on_as_usual(refused: Exchange, winner: Operation, trace: Trace) -> boo
     pairs = [(a.command, b.command) for a, b in zip(ours, usual, strict=False)]
     if any(a and b and Request.of(a) != Request.of(b) for a, b in pairs):
         return False
-    # Later commands may contain generated IDs, and another worker has other inputs.
-    spell: Callable[[object], str] = str if alone else _without_numbers
+    # Later commands may contain generated IDs, another worker has other inputs, and times change.
+    is_exact = alone and not refused.sent.at_ms
+    spell: Callable[[object], str] = str if is_exact else _without_numbers
     if any(spell(a) != spell(b) for a, b in pairs[1:2]):
         return False
     ended, usual_end = _ending(worker, steps), _ending(model, model_steps)

@@ -16,13 +16,14 @@ from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.locks import locks_in, overwritten_locks, uses_of
 from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.invariants.locks.work import key_name
+from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import duration
 from locklab.engine.model.trace import Trace
 from locklab.engine.report import GAVE_UP, HOLDS, Exploration
 
 _STEP_NUMBER = re.compile(r" \(step \d+\)")
-_CHOICE = "If a rare overlap is tolerable, --check correct-lock is the check that you need."
+_CHOICE = "If a rare overlap is tolerable, use --check correct-lock --pauses 0."
 
 
 def reviewed(
@@ -35,10 +36,10 @@ def reviewed(
     if diagnosis.lock or search.locks or not (is_expiry or overwritten_locks(trace)):
         return failure
     try:
-        review = check_lock()
+        review = None if is_expiry and _is_framework_lock(expired[0].key, trace) else check_lock()
     except LabkitError:  # the program may not cope with a timeout, but the verdict stands
         return failure
-    other = review.counterexample
+    other = review.counterexample if review else None
     if other and (found := _with_mistake(failure, other.trace)):
         return found
     if not is_expiry:
@@ -51,6 +52,15 @@ def reviewed(
     return replace(
         failure, diagnosis=replace(diagnosis, lock_verdict=text), lock_command=_command()
     )
+
+
+def _is_framework_lock(key: str, trace: Trace) -> bool:
+    """Whether a request releases its lock with a script, as a framework does.
+
+    Such a lock rarely has a mistake, and its review takes four times as many runs as the search.
+    """
+    has_script = any(each.command.script for each in uses_of(key, trace))
+    return has_script and bool(responses_in(trace.pending))
 
 
 def _with_mistake(failure: Failure, other: Trace) -> Failure | None:
@@ -74,13 +84,14 @@ def _with_mistake(failure: Failure, other: Trace) -> Failure | None:
     return replace(failure, diagnosis=replace(own, misuse=misuse), other_mistake=problem)
 
 
-def _verdict(review: Exploration, stall: str, needs_pause: bool) -> str:
-    if review.counterexample:
+def _verdict(review: Exploration | None, stall: str, needs_pause: bool) -> str:
+    if review and review.counterexample:
         return f"The code also fails while no lease expires: {review.counterexample.reason}."
-    if review.verdict == HOLDS:
+    if review and review.verdict == HOLDS:
         only = "only " if needs_pause else ""
         return f"No mistake was found in the lock. This fails {only}if {stall}. {_CHOICE}"
-    why = "that takes longer" if review.verdict == GAVE_UP else "that search is undecided"
+    is_slow = review is None or review.verdict == GAVE_UP
+    why = "that takes longer" if is_slow else "that search is undecided"
     return f"This fails if {stall}. The lock itself was not checked, because {why}. {_CHOICE}"
 
 

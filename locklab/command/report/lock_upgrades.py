@@ -1,16 +1,17 @@
-"""Tell a deadlock over a shared row lock from one over the order of locks.
+"""Tell deadlocks over a gap, over a shared row lock and over the order of locks apart.
 
 Each transaction is given as its locking statements, up to the one that waits.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
 from itertools import combinations, permutations
 from typing import NamedTuple
 
-from locklab.command.report.races import selected_values
+from locklab.command.report.races import Operation, selected_values
 from locklab.engine.model.exchanges import Exchange
+from locklab.sql import MYSQL
 
 
 class Upgrade(NamedTuple):
@@ -18,6 +19,32 @@ class Upgrade(NamedTuple):
 
     read: Exchange
     write: Exchange
+
+
+def gap_locks(
+    transactions: Iterable[Sequence[Exchange]], victim: Exchange, accesses: list[Operation]
+) -> tuple[Exchange, Exchange] | None:
+    """Find the statements that locked no row of the table into which both workers then insert.
+
+    InnoDB then locks the gap, which any number of transactions can do, and which blocks inserts.
+    """
+    with_rows = {each.step for each in accesses if each.is_write or not each.found_no_row}
+    found = [
+        (empty[0], own[-1])
+        for own in transactions
+        if own[-1].command.name == "INSERT" and own[-1].completed.number >= victim.sent.number
+        if (empty := [e for e in own[:-1] if _locks_gap(e, own[-1], with_rows)])
+    ]
+    for (first, insert), (second, other) in combinations(found, 2):
+        if (insert is victim or other is victim) and _may_overlap(insert, other):
+            return first, second
+    return None
+
+
+def _locks_gap(search: Exchange, insert: Exchange, with_rows: Container[int]) -> bool:
+    statement = search.command.statement
+    is_search = statement and statement.dialect == MYSQL and search.command.name != "INSERT"
+    return bool(is_search) and search.sent.number not in with_rows and _may_overlap(search, insert)
 
 
 def competing_upgrades(

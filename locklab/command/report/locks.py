@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Set
+from collections.abc import Iterator, Sequence, Set
 from itertools import combinations, groupby, permutations
 from typing import NamedTuple
 
 from locklab.command.report.advice import Cause
+from locklab.command.report.autocommit import transaction_starts
 from locklab.command.report.races import Operation, operations
+from locklab.command.report.sql_locks import SqlLock, requested_lock, sql_locks
 from locklab.engine.invariants.locks.findings import FIXES, Flaw, Mistake
 from locklab.engine.invariants.locks.leases import LeaseSpan, lease_spans
 from locklab.engine.invariants.locks.recognition import overruns
@@ -15,10 +17,10 @@ from locklab.engine.invariants.locks.work import blocking_read
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
-from locklab.engine.model.contents import differences
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.formatting import apply_display_names, duration
 from locklab.engine.model.trace import Step, Trace
+from locklab.sql import MYSQL
 from locklab.stores.http_stub import HttpRequest
 
 CAUSES = {
@@ -38,6 +40,10 @@ CAUSES = {
     Flaw.STAMPEDE: None,  # No lock has failed.
 }
 _WORK_STEPS_SHOWN = 3
+_LOCK_BEFORE_SNAPSHOT = (
+    "Acquire the lock before the transaction begins, and release it after the commit. At "
+    "REPEATABLE READ, reading again in the same transaction would return the same outdated data."
+)
 
 
 class Misuse(NamedTuple):
@@ -48,6 +54,7 @@ class Misuse(NamedTuple):
         offer: the sentence on accepting the risk instead, if that is possible.
         expired_ttl_ms: the TTL of the lease that the worker had lost, or 0.
         is_separate: whether another search found it, and it is not the cause of this failure.
+        in_database: whether the lock is one of the `sql_locks`.
     """
 
     problem: str
@@ -59,6 +66,7 @@ class Misuse(NamedTuple):
     offer: str = ""
     expired_ttl_ms: int = 0
     is_separate: bool = False
+    in_database: bool = False
 
     @classmethod
     def of(cls, flaw: Flaw, key: str, problem: str, steps: Set[int] = frozenset()) -> Misuse:
@@ -82,7 +90,7 @@ class Takeover(NamedTuple):
 
 
 def locks_in(trace: Trace) -> list[LeaseSpan]:
-    """Return the locks that were acquired atomically.
+    """Return the Redis locks that were acquired atomically.
 
     A trace cannot show whether a key deters other workers. So unless the search has found that out,
     one that is never released, as a rate limit's is, needs a lock's name or a marked section.
@@ -147,11 +155,20 @@ def _tries_release(lease: LeaseSpan, trace: Trace) -> bool:
 
 
 def uses_of(key: str, trace: Trace) -> list[Exchange]:
-    return [each for each in exchanges(trace) if mentions_key(each.command, key)]
+    """Return the commands that name a Redis key, or ask for the database's lock of that name."""
+    return [
+        each
+        for each in exchanges(trace)
+        if (
+            requested_lock(each) == key
+            if each.command.statement
+            else mentions_key(each.command, key)
+        )
+    ]
 
 
 def takeovers(trace: Trace, accesses: list[Operation]) -> Iterator[Takeover]:
-    """Yield the leases, in Redis or in a column, that expired before their holder had finished."""
+    """Yield the leases, in Redis or in a row, that expired before their holder had finished."""
     for each in (*_redis_takeovers(trace), *_stored_takeovers(trace, accesses)):
         turns = (turn for step in trace.steps[: each.expired] for turn in step.transition.turns)
         if not any(turn.ended and turn.worker == each.holder for turn in turns):
@@ -165,17 +182,32 @@ def _redis_takeovers(trace: Trace) -> Iterator[Takeover]:
 
 
 def _stored_takeovers(trace: Trace, accesses: list[Operation]) -> Iterator[Takeover]:
-    """Two workers set the same columns of a row, and the first one's deadline passed in between."""
-    claims = [each for each in accesses if each.is_write and each.exchange.command.statement]
-    for old, new in combinations(claims, 2):
+    """A worker claimed a row, its deadline passed, and another worker overwrote the claim.
+
+    The claim is one of the `sql_locks`, or else both set a column that is named like a lock.
+    """
+    writes = [each for each in accesses if each.is_write and each.exchange.command.statement]
+    locks = {each.start: each for each in sql_locks(trace, accesses)}
+    for old, new in combinations(writes, 2):
         columns = sorted(filter(is_lock_name, _columns(old) & _columns(new)))
-        if old.worker == new.worker or not columns:
+        name = f"{old.target}.{columns[-1]}" if columns else ""
+        if (lock := locks.get(old.step)) and lock.covers(new.step) and _voids(new, old):
+            name = name or lock.key
+        if old.worker == new.worker or not name:
             continue
         rows = _changed_by(old, trace) & _changed_by(new, trace)
+        own = (e for e in writes if (e.worker, e.target) == (new.worker, new.target))
+        claims = (e for e in own if e.step >= new.step and e.exchange.command.name != "DELETE")
+        taken = next(claims, None)  # The successor may delete the row, and insert its own.
         for step in trace.steps[old.step : new.step]:
-            if rows.intersection(step.transition.passed_deadlines):
-                name = f"{old.target}.{columns[-1]}"
-                yield Takeover(name, old.worker, old.step, step.number, new.worker, new.step)
+            if taken and rows.intersection(step.transition.passed_deadlines):
+                yield Takeover(name, old.worker, old.step, step.number, new.worker, taken.step)
+
+
+def _voids(write: Operation, claim: Operation) -> bool:
+    """Whether a write ends a claim. One to another column of a flag's row does not."""
+    columns = _columns(write), _columns(claim)
+    return not all(columns) or not columns[0].isdisjoint(columns[1])
 
 
 def _columns(write: Operation) -> Set[str]:
@@ -185,7 +217,7 @@ def _columns(write: Operation) -> Set[str]:
 
 def _changed_by(write: Operation, trace: Trace) -> set[str]:
     commits = (step.transition for step in trace.steps if step.number == write.visible_at)
-    return {name for each in commits for name in differences(each.before, each.after)[1]}
+    return {name for each in commits for side in each.changes for name in side}
 
 
 def explain_mistake(mistake: Mistake, trace: Trace) -> Misuse:
@@ -262,19 +294,31 @@ def _works(worker: str, step: Step, is_write: bool) -> bool:
 
 def misuses(trace: Trace, racing: list[Operation], damage: list[Operation]) -> Iterator[Misuse]:
     """Yield the reasons why the locks did not prevent a race, or the writes that did damage."""
-    locks = locks_in(trace)
+    yield from _misuses_of(locks_in(trace), trace, racing, damage)
+    yield from _dropped_job(trace)
+    accesses = operations(trace)
+    if not any(_stored_takeovers(trace, accesses)):
+        locks = sql_locks(trace, accesses)
+        for each in _misuses_of(locks, trace, racing, damage):
+            spans = ({lock.start, lock.end or lock.start} for lock in locks if lock.key == each.key)
+            yield each._replace(steps=set(each.steps).union(*spans), in_database=True)
+
+
+def _misuses_of(
+    locks: Sequence[LeaseSpan], trace: Trace, racing: list[Operation], damage: list[Operation]
+) -> Iterator[Misuse]:
     keys = {lock.key for lock in locks}
-    racing = [each for each in racing if each.target not in keys]
+    racing = [e for e in racing if e.exchange.command.statement or e.target not in keys]
     for lock in reversed(locks):  # the last holder is the one that acts on outdated data
         own = [each for each in racing if each.worker == lock.worker]
         if not any(o is not lock and o.worker == lock.worker for o in locks if o.key == lock.key):
             yield from _outside(lock, own, trace)
     work = racing or damage
-    for lock in _guarding(locks, work):
+    named = [each for each in locks if not (isinstance(each, SqlLock) and each.is_row)]
+    for lock in _guarding(named, work):
         holders = {each.worker for each in locks if each.key == lock.key}
         yield from _without(lock.key, [e for e in work if e.worker not in holders], trace)
-    yield from _different_keys(_guarding(locks, racing))
-    yield from _dropped_job(trace)
+    yield from _different_keys(_guarding(named, racing))
 
 
 def _guarding(locks: list[LeaseSpan], work: list[Operation]) -> list[LeaseSpan]:
@@ -297,19 +341,19 @@ def _outside(lock: LeaseSpan, own: list[Operation], trace: Trace) -> Iterator[Mi
     inside = [each for each in own if lock.covers(each.step)]
     name, steps = _quoted(lock.key), {lock.start, lock.end or lock.start}
     is_empty = all(
-        mentions_key(each.command, lock.key)
+        mentions_key(each.command, lock.key) or each.sent.number in steps
         for each in exchanges(trace)
         if each.worker == lock.worker and lock.covers(each.sent.number)
     )
     for each in own:
         if inside and each.step < lock.start and not each.is_write:
-            yield Misuse.of(
-                Flaw.NO_SECOND_CHECK,
-                lock.key,
+            problem = (
                 f"{lock.worker} read {_quoted(each.target)} (step {each.step}) before it acquired "
-                f"{name} (step {lock.start})",
-                steps,
+                f"{name} (step {lock.start})"
             )
+            misuse = Misuse.of(Flaw.NO_SECOND_CHECK, lock.key, problem, steps)
+            is_frozen = _shares_snapshot(each, inside[0], trace)
+            yield misuse._replace(fix=_LOCK_BEFORE_SNAPSHOT) if is_frozen else misuse
         is_late = each.is_write and lock.is_released and each.visible_at > max(steps)
         if is_late and (inside or is_empty):
             yield Misuse.of(
@@ -319,6 +363,13 @@ def _outside(lock: LeaseSpan, own: list[Operation], trace: Trace) -> Iterator[Mi
                 f"(step {each.visible_at})",
                 steps | {each.visible_at},
             )._replace(cause=Cause.STALE_READ if inside else Cause.UNHELD)
+
+
+def _shares_snapshot(read: Operation, later: Operation, trace: Trace) -> bool:
+    """Whether both are in one MySQL transaction, where a second read would return the same."""
+    statement, starts = read.exchange.command.statement, transaction_starts(trace)
+    is_same = read.step in starts and starts[read.step] == starts.get(later.step)
+    return bool(is_same and statement and statement.dialect == MYSQL)
 
 
 def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misuse]:
@@ -339,8 +390,8 @@ def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misu
                 "and it worked without the lock",
                 steps,
             )
-        elif key in tries[-1].transition.before and not _changes(own[-1], key):
-            waited_ms = tries[-1].at_ms - tries[0].at_ms
+        elif _found_busy(own[-1], key):
+            waited_ms = own[-1].completed.at_ms - tries[0].at_ms
             after = f" after waiting for {duration(waited_ms)}" if waited_ms else ""
             yield Misuse.of(
                 Flaw.WORK_AFTER_WAIT if waited_ms else Flaw.IGNORED_REFUSAL,
@@ -349,6 +400,12 @@ def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misu
                 "worked without it",
                 steps,
             )
+
+
+def _found_busy(attempt: Exchange, key: str) -> bool:
+    if attempt.command.statement:
+        return bool(attempt.reply and is_refusal(attempt.command, attempt.reply))
+    return key in attempt.sent.transition.before and not _changes(attempt, key)
 
 
 def _different_keys(guarding: list[LeaseSpan]) -> Iterator[Misuse]:

@@ -87,6 +87,27 @@ class Operation:
             return all(value is None for value in resp.decode(reply))
         return reply.startswith(_NOTHING_FOUND)
 
+    @property
+    def found_key(self) -> bool:
+        """Whether this is a read of a Redis key that returned something."""
+        return self.target in self.exchange.sent.transition.before and not self.found_nothing
+
+    @property
+    def found_no_row(self) -> bool:
+        statement = self.exchange.command.statement
+        counts = statement and statement.starts_with("select count (", "select exists (")
+        return self.found_nothing or bool(counts and self.single_value in ("0", "false"))
+
+    @property
+    def single_value(self) -> str:
+        return resp.show(self.exchange.reply or b"*0\r\n").strip('[]"').lower()
+
+    def replaces(self, earlier: Operation) -> bool:
+        """Whether this write sets a value that the earlier one has changed."""
+        statement = earlier.exchange.command.statement
+        columns = statement.access.assigned_columns if statement else {""}
+        return bool(self.overwrites.keys() & columns) and self.selects(earlier)
+
     def selects(self, write: Operation) -> bool:
         """Whether this operation may cover data that `write` changed."""
         return self.target == write.target and any(
@@ -110,9 +131,7 @@ class Race(NamedTuple):
     @property
     def overwrites(self) -> bool:
         """Whether the write replaced the value that the read had missed."""
-        statement = self.missed.exchange.command.statement
-        columns = statement.access.assigned_columns if statement else {""}
-        return bool(self.write.overwrites.keys() & columns) and self.write.selects(self.missed)
+        return self.write.replaces(self.missed)
 
     @property
     def is_for_one_row(self) -> bool:
@@ -240,7 +259,7 @@ def _member(accesses: list[Access], key: str) -> Row:
     return {"member": members.pop()} if len(members) == 1 and "" not in members else {}
 
 
-def _parameters(command: Command) -> Sequence[Any]:
+def parameters_of(command: Command) -> Sequence[Any]:
     argv = command.argvs[0]
     return decode_parameters(argv if decode_session_settings(argv) is None else argv[:-1])
 
@@ -250,10 +269,20 @@ def selected_values(command: Command) -> Row:
     assert command.statement
     columns, parameters = (
         unwrap_exists(command.statement).access.fixed_columns,
-        _parameters(command),
+        parameters_of(command),
     )
     values = {column: bind(value, parameters) for column, value in columns.items()}
     return {column: _text(value) for column, value in values.items() if value is not Unknown.VALUE}
+
+
+def assigned_values(command: Command) -> Row:
+    """Return the columns that an UPDATE sets regardless of their old value, and the new values."""
+    assert command.statement
+    return {
+        each.column: _text(bind(each.value, parameters_of(command)))
+        for each in command.statement.access.assignments
+        if not (each.sign or each.value is Unknown.VALUE)
+    }
 
 
 def _sql_operations(exchange: Exchange, later: list[Exchange]) -> Iterator[Operation]:
@@ -261,17 +290,13 @@ def _sql_operations(exchange: Exchange, later: list[Exchange]) -> Iterator[Opera
     access, reply = unwrap_exists(exchange.command.statement).access, exchange.reply
     if reply is None or (reply.startswith(b"-") and failure_in(reply) != DUPLICATE_KEY):
         return
-    parameters, where = _parameters(exchange.command), selected_values(exchange.command)
+    where = selected_values(exchange.command)
     if not access.tables_written:
         for table in sorted(access.tables):
             yield Operation(exchange, table, False, exchange.completed.number, where)
     elif has_written(reply):
         is_guarded = any(each.column in access.assigned_columns for each in access.conditions)
-        overwrites = {
-            each.column: _text(bind(each.value, parameters))
-            for each in access.assignments
-            if not (is_guarded or each.sign or each.value is Unknown.VALUE)
-        }
+        overwrites = {} if is_guarded else assigned_values(exchange.command)
         if any(each.sign for each in access.assignments):  # an ORM adds the time to an increment
             overwrites = {name: new for name, new in overwrites.items() if not find_timestamps(new)}
         commit = _commit_of(exchange, later)
@@ -299,12 +324,12 @@ def _changed_rows(commit: Exchange, table: str) -> Iterator[Row]:
     before, after = differences(transition.before, transition.after)
     for side in (before, after):
         changed = {name: each for name, each in side.items() if before.get(name) != after.get(name)}
-        yield from map(_by_column, _rows_in(changed, commit.command.store, table))
+        yield from map(_by_column, rows_in(changed, commit.command.store, table))
 
 
 def initial_rows(trace: Trace, store: str, table: str) -> dict[str, Row]:
     """Return the rows with which a table starts, by primary key."""
-    return {_text(row.key): _by_column(row) for row in _rows_in(trace.start, store, table)}
+    return {_text(row.key): _by_column(row) for row in rows_in(trace.start, store, table)}
 
 
 def versions_of_wrong_row(trace: Trace, store: str, table: str) -> tuple[Row, ...]:
@@ -313,12 +338,12 @@ def versions_of_wrong_row(trace: Trace, store: str, table: str) -> tuple[Row, ..
         _by_column(row)
         for step in trace.steps
         for side in differences(step.transition.before, step.transition.after)
-        for row in _rows_in(side, store, table)
+        for row in rows_in(side, store, table)
         if trace.violation.concerns_row(store, table, row.key)
     )
 
 
-def _rows_in(contents: Mapping[str, Key], store: str, table: str) -> Iterator[TableRow]:
+def rows_in(contents: Mapping[str, Key], store: str, table: str) -> Iterator[TableRow]:
     prefix = f"{store}.{table} "
     for name, entry in scan(contents, lambda page: page.prefix.lower() == prefix):
         if entry.table_row and name.lower().startswith(prefix):

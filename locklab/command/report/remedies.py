@@ -23,8 +23,9 @@ from locklab.command.report.races import (
     operations,
     unwrap_exists,
 )
+from locklab.engine.invariants.effects import SideEffect
 from locklab.engine.invariants.serial.outcome.response_summary import responses_in
-from locklab.engine.model import resp
+from locklab.engine.model.redis_calls import Action
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace, step_of
 from locklab.engine.model.transitions import Transition
@@ -37,6 +38,8 @@ from locklab.stores.transactions import in_transaction_after
 
 _BOUNDS = {"<": "upper", "<=": "upper", ">": "lower", ">=": "lower"}
 _STRUCTURE = frozenset(",[{")
+#: A flag starts at 0, but an amount that can be used up does not.
+_AMOUNT = re.compile(r"(?=.*[1-9])-?[\d.]+")
 _IDEMPOTENT_METHODS = b"PUT", b"DELETE"  # RFC 9110, section 9.2.2
 
 
@@ -119,8 +122,17 @@ def for_lost_update(trace: Trace, race: Race) -> Advice:
         rows = [row.items() for row in race.missed.rows]
         changed = (value for row in rows[1:] for _, value in row - rows[0])
         has_entries = any(_STRUCTURE.intersection(value) for value in changed)
-        return Advice.ROW_LOCK if has_entries else Advice.CONDITIONAL_UPDATE
+        if has_entries:
+            return Advice.ROW_LOCK
+        return Advice.CLAIM_ROW if _marks_row(race) else Advice.CONDITIONAL_UPDATE
     return Advice.INCREMENT if serial and _only_counts(trace, race, serial[-1]) else Advice.ROW_LOCK
+
+
+def _marks_row(race: Race) -> bool:
+    """Whether the write sets a status, a flag or an owner, instead of using up an amount."""
+    before = race.missed.rows[0] if race.missed.rows else {}
+    old = [before[column] for column in race.write.overwrites if column in before]
+    return bool(old) and not any(_AMOUNT.fullmatch(value) for value in old)
 
 
 def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operation]) -> Advice:
@@ -141,9 +153,7 @@ def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operat
     if statement is None:
         if any(in_sql):
             return Advice.CHECKLIST  # a script cannot include the change in the database
-        events = (event for turn in write.exchange.sent.transition.turns for event in turn.events)
-        is_lock = read.found_nothing and any(event.name == "enter" for event in events)
-        return Advice.SAFE_LOCK if is_lock else _within_redis(race)
+        return Advice.SAFE_LOCK if _takes_lock(race) else _within_redis(race)
     if race.is_for_one_row:  # a guarded write would come too late for a change in Redis
         return for_lost_update(trace, race) if all(in_sql) else Advice.ROW_LOCK
     advice = _for_several_rows(trace, race, unwrap_exists(statement))
@@ -154,6 +164,15 @@ def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operat
         # An index alone would reject the duplicate only after the damage.
         return Advice.IDEMPOTENT_CONSUMER if all(in_sql) else Advice.CHECKLIST
     return at_isolation_level(trace, advice, read)
+
+
+def _takes_lock(race: Race) -> bool:
+    """Whether the worker set what it had found absent, and entered. A semaphore adds to a count."""
+    read, _, write, _ = race
+    step = write.exchange.sent.transition
+    sets = any(each.action in (Action.OVERWRITE, Action.CLAIM) for each in step.accesses)
+    enters = any(event.name == "enter" for turn in step.turns for event in turn.events)
+    return read.found_nothing and read.where == write.where and sets and enters
 
 
 def _within_redis(race: Race) -> Advice:
@@ -176,7 +195,7 @@ def _for_several_rows(trace: Trace, race: Race, query: Statement) -> Advice:
     """Choose how to protect a check whose result depends on rows that the write does not name."""
     read, missed, write, _ = race
     serial = _serial_writes(trace, race)
-    is_single = _found_no_row(read) and len(serial) == 1
+    is_single = read.found_no_row and len(serial) == 1
     if is_single and write.is_rejected:
         return Advice.HANDLE_DUPLICATE
     if is_single and _is_unique_key(read, query, serial[0]) and read.selects(write):
@@ -271,24 +290,14 @@ def _counts_children(trace: Trace, read: Operation) -> bool:
     return sum(value in keys for value in read.where.values()) == 1
 
 
-def _found_no_row(read: Operation) -> bool:
-    statement = read.exchange.command.statement
-    counts = statement and statement.starts_with("select count (", "select exists (")
-    return read.found_nothing or bool(counts and _single_value(read) in ("0", "false"))
-
-
 def _takes_next_number(read: Operation, write: Operation) -> bool:
     """Whether the write stores the successor of what was read, such as INV-0042 after INV-0041."""
-    highest = re.fullmatch(r"(.*?)(\d{1,20})", _single_value(read).replace("(nil)", "0"))
+    highest = re.fullmatch(r"(.*?)(\d{1,20})", read.single_value.replace("(nil)", "0"))
     if not highest:
         return False
     prefix, digits = highest.groups()
     following = prefix + str(int(digits) + 1).zfill(len(digits))
     return any(str(value).lower() == following for row in write.rows for value in row.values())
-
-
-def _single_value(read: Operation) -> str:
-    return resp.show(read.exchange.reply or b"*0\r\n").strip('[]"').lower()
 
 
 def _expires(write: Operation) -> bool:
@@ -309,11 +318,22 @@ def _has_sent_email(trace: Trace, write: Operation) -> bool:
 
 
 def _effects_before(trace: Trace, write: Operation) -> set[tuple[str, bytes, bytes]]:
-    """Return the service, method and path of the writer's earlier effects. Markers count as one."""
+    """Return the service, method and path of the writer's earlier effects. Markers count as one.
+
+    An effect does not count if another worker sends the same idempotency key, as it happens once.
+    """
+    sent = [
+        (turn.worker, step, SideEffect.of(event))
+        for step in trace.steps
+        for turn in step.transition.turns
+        for event in turn.events
+        if event.name == "effect"
+    ]
+    others = [effect for worker, _, effect in sent if worker != write.worker]
     effects = set()
-    for step in trace.steps[: write.step - 1]:
-        turns = (turn for turn in step.transition.turns if turn.worker == write.worker)
-        if any(event.name == "effect" for turn in turns for event in turn.events):
+    for worker, step, effect in sent:
+        is_earlier = worker == write.worker and step.number < write.step
+        if is_earlier and not effect.is_discarded_after(others):
             command = step.transition.command
             request = command and HttpRequest.of(command)
             effects.add((command.store, *request[:2]) if command and request else ("", b"", b""))

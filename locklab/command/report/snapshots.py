@@ -37,11 +37,9 @@ class StaleSnapshot(NamedTuple):
     def __str__(self) -> str:
         worker = self.read.worker
         return (
-            f"{worker}'s transaction took its snapshot at its first plain SELECT (step "
-            f"{self.first_read.step}), before it had the row lock (step {self.lock.step}). Under "
-            f"REPEATABLE READ, its later read (step {self.read.step}) therefore missed "
-            f"{self.missed.worker}'s committed write (step {self.missed.step}). Make the lock the "
-            "transaction's first statement."
+            f"{worker} took its snapshot with a plain SELECT (step {self.first_read.step}), before "
+            f"it had the row lock (step {self.lock.step}), so its later read (step "
+            f"{self.read.step}) missed {self.missed.worker}'s write (step {self.missed.step})."
         )
 
 
@@ -96,8 +94,8 @@ class SnapshotConflict(NamedTuple):
         since = f"first plain SELECT (step {read.sent.number})" if read else "snapshot"
         return (
             f"{worker}'s {self.failed.command.name} (step {self.failed.sent.number}) needed a row "
-            f"that had changed since its transaction's {since}. MariaDB therefore rolled back the "
-            f"whole transaction with error 1020, and {worker} did not start it again."
+            f"that had changed since its {since}. MariaDB rolled back the transaction with error "
+            f"1020, and {worker} did not retry."
         )
 
 

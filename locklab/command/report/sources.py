@@ -53,6 +53,10 @@ class SourceLine(NamedTuple):
     approximate: bool
     code: str
 
+    @property
+    def is_library(self) -> bool:
+        return _LIBRARY.search(f"/{self.file}") is not None
+
     def __str__(self) -> str:
         return f"{self.file}:{self.line}{' (approximate)' if self.approximate else ''}"
 

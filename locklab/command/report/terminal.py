@@ -16,14 +16,13 @@ from typing import TextIO
 
 from locklab.command.report.content import Caution, Report
 from locklab.command.report.excerpt import Excerpt, locations
-from locklab.engine.model.formatting import ELLIPSIS, shortened, strip_terminal_codes
+from locklab.command.report.step_summary import shortened_command
+from locklab.engine.model.formatting import shortened, strip_terminal_codes
 from locklab.engine.model.redaction import COPIED_OPTION, without_secrets
-from locklab.engine.model.trace import Step
+from locklab.engine.model.trace import Step, Trace
 
 _DEFAULT_WIDTH, _MIN_WIDTH = 96, 40
 _MAX_COMMAND_LENGTH, _MAX_REPLY_LENGTH = 240, 120
-#: The class and the start of the message of an exception that a program stores or logs.
-_EXCEPTION = re.compile(r"\b\w+(Exception|Error): .{0,80}")
 _LABEL = re.compile(r"PASSED( within bounds[.,]|,)|[A-Z][\w-]*(\s+[\w-]+){0,4}( \([^)]*\))?:(?!\S)")
 #: An indented row of a table, up to the start of its second column.
 _FIRST_COLUMN = re.compile(r" +\S+( \S+)* {2,}")
@@ -48,6 +47,10 @@ class Style:
         width = max(shutil.get_terminal_size().columns, _MIN_WIDTH) if is_terminal else None
         return cls(width, colour and not os.environ.get("NO_COLOR"))
 
+    @property
+    def columns(self) -> int:
+        return self.width or _DEFAULT_WIDTH
+
     def paint(self, text: str, code: str) -> str:
         return f"\x1b[{code}m{text}\x1b[0m" if self.colour and code else text
 
@@ -55,7 +58,7 @@ class Style:
         """Wrap text, without letting it control the terminal, or splitting a path or an option."""
         return textwrap.fill(
             COPIED_OPTION.sub(lambda m: m[0].replace(" ", _UNBREAKABLE_SPACE), _printable(text)),
-            self.width or _DEFAULT_WIDTH,
+            self.columns,
             initial_indent=first,
             subsequent_indent=rest,
             break_on_hyphens=False,
@@ -86,13 +89,11 @@ def _printable(text: str) -> str:
     return without_secrets(strip_terminal_codes(text))
 
 
-def as_text(report: Report, style: Style, all_steps: bool = False, is_final: bool = True) -> str:
-    """Render a report. Only the final one has the commands and the advice."""
-    title = [style.labelled(style.fit(report.title), _STATUS_COLOURS[report.status])]
-    title += (style.labelled(style.fit(warning)) for warning in report.warnings)
-    hidden = () if all_steps else report.routine
-    facts = [style.labelled(style.fit(fact)) for fact in report.facts if fact not in hidden]
-    notes = [style.fit(f"- {note}") for note in report.notes if note not in hidden]
+def as_text(report: Report, style: Style, all_steps: bool = False) -> str:
+    """Render a whole report. For a failure, `brief` has the default form."""
+    title = title_lines(report, style)
+    facts = [style.labelled(style.fit(fact)) for fact in report.facts]
+    notes = [style.fit(f"- {note}") for note in report.notes]
     notes = notes and [style.labelled("Notes:"), *notes]
     caution = list(_caution_lines(report.caution, style)) if report.caution else []
     shown = report.caution.text if report.caution else ()
@@ -103,47 +104,57 @@ def as_text(report: Report, style: Style, all_steps: bool = False, is_final: boo
         replay = [style.labelled("Replay it:"), doubtful.trace.call]
         sections = [title, steps, lead, facts, notes, replay]
     if failure := report.failure:
-        pending = () if is_final else failure.diagnosis.fix_lines  # Source lines can change them.
-        cause = [style.labelled(style.fill(s)) for s in failure.summary if s not in pending]
-        is_folded = not (all_steps or failure.excerpt.is_whole)
-        caption = "Replay it (add --trace to see every step):" if is_folded else "Replay it:"
+        cause = [style.labelled(style.fill(line)) for line in failure.summary]
         steps = list(step_lines(failure.excerpt, style, all_steps))
-        sections = [title + cause, steps, lead, facts, notes]
-        if is_final:
-            advice = [style.labelled(style.fill(line)) for line in failure.diagnosis.closing_lines]
-            sections += [style.labelled(caption), failure.trace.call], advice
-            if command := failure.lock_command:
-                sections.append([style.labelled(style.fill(failure.lock_caption)), command])
+        replay = [style.labelled("Replay it:"), failure.trace.call]
+        advice = [style.labelled(style.fill(line)) for line in failure.diagnosis.closing_lines]
+        sections = [title + cause, steps, lead, facts, notes, replay, advice]
+        if command := failure.lock_command:
+            sections.append([style.labelled(style.fill(failure.lock_caption)), command])
     return "\n\n".join("\n".join(section).strip("\n") for section in sections if section)
+
+
+def title_lines(report: Report, style: Style) -> list[str]:
+    title = style.labelled(style.fit(report.title), _STATUS_COLOURS[report.status])
+    return [title, *(style.labelled(style.fit(warning)) for warning in report.warnings)]
 
 
 def _caution_lines(caution: Caution, style: Style) -> Iterator[str]:
     yield style.labelled(style.fit(caution.text), _STATUS_COLOURS["UNDECIDED"])
     for command, sources in caution.writes.items():
-        yield style.fill(_shortened_command(without_secrets(command)), "  ", "    ")
+        text = shortened_command(without_secrets(command), _MAX_COMMAND_LENGTH)
+        yield style.fill(text, "  ", "    ")
         yield from _source_lines(locations(sources), style, "    ")
 
 
 def _source_lines(lines: Iterable[tuple[str, str]], style: Style, indent: str) -> Iterator[str]:
-    for location, code in lines:
-        line = style.fill(f"{location}  {code}", indent, indent + "  ")
-        yield line.replace(location, style.paint(location, _CYAN), 1)
+    return (source_line(location, code, style, indent) for location, code in lines)
+
+
+def source_line(location: str, code: str, style: Style, indent: str) -> str:
+    line = style.fill(f"{location}  {code}", indent, indent + "  ")
+    return line.replace(location, style.paint(location, _CYAN), 1)
+
+
+def step_label(step: Step, trace: Trace, style: Style, mark: str = " ") -> tuple[str, str]:
+    """Return the step's number and worker, without and with the worker's colour."""
+    label = f"{mark} {step.number:>{len(str(len(trace.steps)))}}  {step.move!s:<2} "
+    colours = dict(zip(trace.worker_names, _WORKER_COLOURS, strict=False))
+    return label, style.paint(label, colours.get(step.move.worker or "", _BOLD))
 
 
 def step_lines(excerpt: Excerpt, style: Style, all_steps: bool) -> Iterator[str]:
     """List the steps. Among all steps, an asterisk marks those that matter."""
     trace = excerpt.trace
-    digits = len(str(len(trace.steps)))
-    indent = " " * (digits + 7)
-    colours = dict(zip(trace.worker_names, _WORKER_COLOURS, strict=False))
+    indent = " " * (len(str(len(trace.steps))) + 7)
     for row in excerpt.rows(all_steps):
         if isinstance(row, str):
             yield indent + style.paint(row, _FAINT)
             continue
         mark = "*" if all_steps and excerpt.is_relevant(row) else " "
-        label = f"{mark} {row.number:>{digits}}  {row.move!s:<2} "
-        text = style.fill(describe_step(row, all_steps), label, indent + "  ").removeprefix(label)
-        yield style.paint(label, colours.get(row.move.worker or "", _BOLD)) + text
+        label, painted = step_label(row, trace, style, mark)
+        text = style.fill(describe_step(row, all_steps), label, indent + "  ")
+        yield painted + text.removeprefix(label)
         yield from _source_lines(excerpt.source_lines(row), style, indent)
         yield from (style.fill(note, indent, indent + "  ") for note in row.notes)
     if all_steps and trace.about_to:
@@ -155,15 +166,6 @@ def describe_step(step: Step, in_full: bool) -> str:
     step = step.redacted()
     command, reply = step.command or step.spoken, step.reply
     if not in_full:
-        command = _shortened_command(command)
+        command = shortened_command(command, _MAX_COMMAND_LENGTH)
         reply = shortened(reply, _MAX_REPLY_LENGTH)
     return f"{command} -> {reply}" if reply else command
-
-
-def _shortened_command(command: str) -> str:
-    """Shorten a command, but keep an exception in it, such as the one that a failed job stores."""
-    text, exception = shortened(command, _MAX_COMMAND_LENGTH), _EXCEPTION.search(command)
-    if exception is None or exception[0] in text:
-        return text
-    before = shortened(command[: exception.start()], _MAX_COMMAND_LENGTH - len(exception[0]))
-    return f"{before}{exception[0]}{ELLIPSIS * (exception.end() < len(command))}"

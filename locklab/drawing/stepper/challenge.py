@@ -94,7 +94,7 @@ class Challenge:
             return page.last_step(self.stepper)
         if self._replay_error:
             done, total = len(self._replayed), len(self._attack)
-            text = f"{done} of your {total} steps. The next is impossible: {self._replay_error}."
+            text = f"It ends after {done} of your {total} steps, because {self._replay_error}."
         elif self.stepper.trace.complete or self.stepper.trace.broken is not None:
             text = "your whole schedule."
         else:

@@ -20,9 +20,11 @@ from urllib.parse import unquote
 
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.formatting import apply_display_names, shortened, strip_terminal_codes
-from locklab.engine.model.option_names import option
+from locklab.engine.model.option_names import has_flag, option
 from locklab.engine.model.saved_session import SavedSession
 from locklab.engine.model.session_keys import read_django_messages
+from locklab.engine.model.start_time import format_start
+from locklab.engine.model.timestamps import start_s
 from locklab.engine.model.value_guesses import IN_MESSAGE
 
 _ORIGIN = re.compile(r"https?://(?:127\.0\.0\.1|localhost)(?::\d+)?")
@@ -206,13 +208,26 @@ def is_hidden(part: str) -> bool:
     return part.partition(".")[0] in (HEADER, COOKIE, SESSION)
 
 
+def describe_clock() -> str:
+    """A valid date may be in the past or far ahead for the application."""
+    start = format_start(start_s())[: len("2026-01-01")]
+    return f"The application's date is {start}, and {option('start', 'DATE')} changes it."
+
+
 def likely_cause(status: int) -> str:
     """Advise on a request that gets this status even without concurrency."""
     login = option("before", '"POST /login email=... password=..."')
     form = option("before", '"GET /page-with-the-form"')
+    token = f"Fetch one with {form}."
+    forbidden = f"Log in first with {login}, or fetch a CSRF token with {form}."
+    if has_flag("as_"):
+        users = " ".join(option("as_", each) for each in ("A=1", "B=2"))
+        login = f"{users} for two users, or with {option('as_', 1)} for one user's double click"
+        token = f"To get one, log every worker in, with {login}. For a guest, use {form}."
+        forbidden = f"Check that the initial data allows this user to do that. Log in with {login}."
     fields = (
         "Check the request's fields against the initial data. They are sent as JSON, unless the "
-        "request contains --form."
+        f"request contains --form. {describe_clock()}"
     )
     if status >= 500:
         return (
@@ -222,11 +237,11 @@ def likely_cause(status: int) -> str:
     if status == 401 or status < 400:
         return f"Log in first, with {login}."
     return {
-        403: f"Log in first with {login}, or fetch a CSRF token with {form}.",
+        403: forbidden,
         404: "Check the path, and that the initial data has the record that it refers to.",
         405: "The route does not accept this method.",
         415: "The route expects another type of body. Add or remove --form in the request.",
-        419: f"The CSRF token is missing or invalid. Fetch one with {form}.",
+        419: f"The CSRF token is missing or invalid. {token}",
         422: f"{fields} In Rails, 422 can also mean a missing CSRF token. Fetch one with {form}.",
     }.get(status, fields)
 

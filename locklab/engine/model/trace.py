@@ -400,9 +400,9 @@ def _turn_notes(turn: Turn) -> list[str]:
                 else f"{actor}: {event.name} {details}".rstrip()
             )
     if turn.ended:
-        notes.append(
-            f"{turn.worker} has crashed"
-            if turn.ended.how == CRASHED
-            else f"{turn.worker} {turn.ended}"
-        )
+        notes.append(end_note(turn.worker, turn.ended))
     return notes
+
+
+def end_note(worker: str, ended: Ended) -> str:
+    return f"{worker} has crashed" if ended.how == CRASHED else f"{worker} {ended}"

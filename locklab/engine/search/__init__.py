@@ -15,6 +15,7 @@ breadth_first       breadth-first search, schedule counting and shortest counter
 prefetching         runs a new process ahead, so that it need not be started again
 footprints          the tables and keys that commands read and write
 context_bounding    tries the schedules with few context switches first
+stalled_holders     tries the schedules in which a holder stalls until its lease has expired
 constant_reads      partial-order reduction for reads of data that no worker writes
 deadline_discovery  finds deadlines that only worker code knows, so that time can pass them
 sql_deadlines       finds those in a Python worker's SQL

@@ -20,7 +20,7 @@ from locklab.engine.invariants.name_guesses import (
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model import resp
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.response import Response, likely_cause, response_in
+from locklab.engine.model.response import Response, describe_clock, likely_cause, response_in
 from locklab.engine.search.state_space import StateSpace
 
 _NOT_ROUTED = {404, 405, 419}
@@ -63,7 +63,9 @@ def describe_unserved(runs: Sequence[SoloRun]) -> str | None:
     if first.is_redirect and is_constant:
         if any(map(_does_work, runs)):  # a sign-up, for example, redirects to the login page too
             return None
-        advice = likely_cause(first.status) if is_login_page(first.location) else _REDIRECTED
+        advice = f"{_REDIRECTED} {describe_clock()}"
+        if is_login_page(first.location):
+            advice = likely_cause(first.status)
         guess = explain_guess(write.record for write in _writes(runs[0]))
         advice = f"{advice} {guess}".rstrip()
     elif all(map(_is_rejection, responses)) or (is_constant and first.is_refusal):

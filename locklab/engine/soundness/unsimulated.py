@@ -22,6 +22,11 @@ from locklab.engine.model.verdict import Doubt, Reason
 _MAX_LISTED_FILES = 5
 _NUMBER_IN_NAME = re.compile(r"(?<=[^/\d])\d+(?=[^/]*$)")
 _UNDECODED_BYTE = re.compile(r"[\udc80-\udcff]")  # see os.fsdecode
+_LARAVEL_CACHE = "storage/framework/cache/data/"
+_MOVE_THE_CACHE = (
+    "Laravel's cache is in files here, so put CACHE_STORE=redis or CACHE_STORE=database before the "
+    "command (CACHE_DRIVER before Laravel 11)."
+)
 
 
 def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
@@ -31,12 +36,12 @@ def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
     if not programs:
         return find_shared_files(functions)
     resources = sorted({name for program in programs for name in program.elsewhere})
+    details = {"resources": ", ".join(resources)}
+    if all(_LARAVEL_CACHE in each for each in resources):
+        return Doubt(Reason.UNSIMULATED_RESOURCE, details, hint=_MOVE_THE_CACHE)
     have_database = all(program.has_database for program in programs)
-    return Doubt(
-        Reason.UNSIMULATED_RESOURCE,
-        {"resources": ", ".join(resources)},
-        retry_with={} if have_database else {"database": "..."},
-    )
+    retry = {} if have_database else {"database": "..."}
+    return Doubt(Reason.UNSIMULATED_RESOURCE, details, retry_with=retry)
 
 
 def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
@@ -56,6 +61,8 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     listed = ", ".join(paths[:_MAX_LISTED_FILES])
     if len(paths) > _MAX_LISTED_FILES:
         listed += f" and {len(paths) - _MAX_LISTED_FILES} more"
+    if all(_LARAVEL_CACHE in each for each in paths):  # Ignoring it could hide a lock.
+        return Doubt(Reason.SHARED_FILE, {"files": listed}, hint=_MOVE_THE_CACHE)
     patterns = list(dict.fromkeys(map(_pattern_for, paths)))
     hint = f"To exclude all of them, add {_ignoring(patterns)}." if len(patterns) > 1 else None
     retry = {"ignore_files": repr(patterns[0])}

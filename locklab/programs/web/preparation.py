@@ -16,6 +16,7 @@ from urllib.parse import quote, urljoin, urlsplit
 
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.response import likely_cause
+from locklab.programs.laravel.login import Login
 from locklab.programs.web.application import Application
 from locklab.programs.web.exchange import RawResponse
 from locklab.programs.web.forms import Page
@@ -46,12 +47,20 @@ class Server(NamedTuple):
 
 @dataclass(frozen=True)
 class _Step:
-    """A request in the session of the workers with these names. `worker` is the first of them."""
+    """A request in the session of the workers with these names. `worker` is the first of them.
+
+    With a `login`, `request` is not sent, but shows which route the login is for.
+    """
 
     names: str
     worker: RequestWorker
     session: Session
     request: Request
+    login: Login | None = None
+
+    @property
+    def server(self) -> tuple[Application, Mapping[str, str]]:
+        return self.login.server if self.login else self.worker.app, self.worker.environment
 
 
 class Preparation:
@@ -67,9 +76,12 @@ class Preparation:
         self._changed = {step.session: set() for step in self._steps}
         for session in self._changed:
             session.clear()
-        groups = groupby(self._steps, lambda step: (step.worker.app, step.worker.environment))
+        groups = groupby(self._steps, lambda step: step.server)
         try:
-            yield [Server(*key, partial(self._converse, list(steps))) for key, steps in groups]
+            yield [
+                Server(app, environment, partial(self._converse, list(steps)))
+                for (app, environment), steps in groups
+            ]
         finally:
             for session, paths in self._changed.items():
                 session.files = take_session_files(paths, session.cookie_values)
@@ -81,13 +93,15 @@ class Preparation:
         for step in steps:
             earlier = set(run.files.holds)
             try:
-                yield from _send(step)
+                yield from (
+                    step.login.send(step.request, step.session) if step.login else _send(step)
+                )
             finally:
                 self._changed[step.session] |= run.files.holds - earlier
 
 
 def plan_preparation(
-    workers: Mapping[str, Any], before: Sequence[tuple[str, str]] = ()
+    workers: Mapping[str, Any], before: Sequence[tuple[str, str]] = (), logins: Sequence[Login] = ()
 ) -> Preparation | None:
     """Give the request workers their sessions, and return the requests that fill them, if any.
 
@@ -95,6 +109,7 @@ def plan_preparation(
         before: pairs of worker names and a request, which precede the workers' own `before`.
             Workers that are named together, as in "AB", share a session. Without names, the
             request is sent once in every session.
+        logins: these come first, and their workers share sessions in the same way.
     """
     clients = {name: each for name, each in workers.items() if isinstance(each, RequestWorker)}
     entries = [
@@ -102,7 +117,7 @@ def plan_preparation(
         *((name, text) for name, each in clients.items() for text in each.before),
     ]
     groups = {name: name for name in clients}  # the names of all workers in the same session
-    for names, text in entries:
+    for names, text in [*((each.names, str(each)) for each in logins), *entries]:
         if not clients or not set(names) <= clients.keys():
             raise LabkitError(
                 f'The preparatory request "{text}" must belong to workers that send a request. '
@@ -114,6 +129,11 @@ def plan_preparation(
     for name, worker in clients.items():
         worker.sessions[name] = sessions[groups[name]]
     steps = [
+        _Step(login.names, worker, sessions[groups[login.names[0]]], worker.request, login)
+        for login in logins
+        for worker in dict.fromkeys(clients[name] for name in login.names)
+    ]
+    steps += [
         _Step(group, clients[group[0]], sessions[group], parse_request(text))
         for names, text in entries
         for group in ([groups[names[0]]] if names else sessions)

@@ -43,6 +43,15 @@ from locklab.programs.worker import ExternalWorker, build_worker, emit_events
 _LOG_LINES = 8
 #: If a shutdown function fails, PHP runs no other that could report it, and only logs this line.
 _FATAL_ERROR = re.compile(r"\[[^]]*\] PHP (?:Fatal|Parse) error: +(.*?)(?: in /.*)?")
+#: Laravel and Symfony catch an exception, and log it to a file in Monolog's format.
+_LOGGED_ERROR = re.compile(r'\[[^]]*\] \w+\.(?:ERROR|CRITICAL): (.{1,300}?)(?: \{".*|$)')
+#: Printed by `router.php`.
+_UNSHARED_LOCK = "A cache lock is in files or memory."
+_SHARE_THE_LOCK = (
+    "The request uses a lock in Laravel's file, array or null cache, which Lock Lab cannot check. "
+    "Choose the store that holds your locks in production, by putting CACHE_STORE=redis or "
+    "CACHE_STORE=database before the command (CACHE_DRIVER before Laravel 11)."
+)
 
 
 class ServerFailed(Exception):
@@ -105,13 +114,16 @@ class RequestWorker(ExternalWorker):
     def __call__(self, me: Me) -> Response:
         """Perform the server's actions, and return its response."""
         log: tuple[str, ...] = ()
-        output, errors = ClosingOutput(), list[str]()
+        output, errors, logged = ClosingOutput(), list[str](), list[str]()
         steps: list[tuple[Pending, Reply]] = []
         for action in self.actions(me, output, lambda *step: steps.append(step)):
             emit_events(me, action)
             self._note_outputs(me, action)
-            matches = (_FATAL_ERROR.fullmatch(line.text) for line in action.produced.logged)
-            errors += (match[1] for match in matches if match)
+            lines = [line.text for line in action.produced.logged]
+            if _UNSHARED_LOCK in lines:
+                raise LabkitError(_SHARE_THE_LOCK)
+            errors += (match[1] for match in map(_FATAL_ERROR.fullmatch, lines) if match)
+            logged += (match[1] for match in map(_LOGGED_ERROR.match, lines) if match)
             errors += (str(details[0][1]) for name, details in action.events if name == "uncaught")
             log = (*log, *action.output)[-_LOG_LINES:]
         assert isinstance(action.pending, Ended)
@@ -121,8 +133,9 @@ class RequestWorker(ExternalWorker):
         # After an injected fault, a worker may fail. What counts is whether it claimed success.
         if errors and action.result.status < 500 and not output.has_lost_reply:
             raise FailedAfterResponse(f"{errors[0]}, after the status {action.result.status}")
-        if errors and not any(errors[0] in line for line in log):  # a long stack trace followed it
-            log = (errors[0], ELLIPSIS, *log)
+        cause = next(iter(errors + logged), "")
+        if cause and not any(cause in line for line in log):  # a long stack trace followed it
+            log = (cause, ELLIPSIS, *log)
         text = "\n".join(log) if action.result.status >= 500 else ""
         response = replace(action.result, output=self._output_mode, log=text)
         session = next((each for each in self._middleware.watched if each.worker == me.name), None)

@@ -19,6 +19,14 @@ if (
 ) {
     return false; // PHP serves the file itself
 }
+// Laravel loads these classes only to create a lock that other processes cannot see, or that is a file.
+register_shutdown_function(static function (): void {
+    foreach (['ArrayLock', 'CacheLock', 'NoLock'] as $name) {
+        if (class_exists("Illuminate\\Cache\\$name", false)) {
+            file_put_contents('php://stderr', "\nA cache lock is in files or memory.\n"); // see request_worker.py
+        }
+    }
+});
 // Older versions of PHP do not apply these two settings to a router script.
 if (ini_get('auto_prepend_file')) {
     require_once ini_get('auto_prepend_file');

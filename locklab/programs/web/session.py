@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import json
 import re
+from collections.abc import Mapping
 from dataclasses import replace
 from email.utils import parsedate_to_datetime
 from typing import Any
@@ -42,6 +43,7 @@ class Session:
         self._form_tokens: dict[str, dict[str, str]] = {}  # by action, the latest last
         self._meta_token = ""
         self._values: dict[str, Any] = {}
+        self._login_headers: Mapping[str, str] = {}
         self.files: dict[str, bytes] = {}
 
     @property
@@ -64,9 +66,18 @@ class Session:
             self._form_tokens[action] = tokens
         return page
 
+    def log_in(
+        self, request: Request, response: RawResponse, headers: Mapping[str, str], token: str
+    ) -> None:
+        """Keep the cookies of a login, its CSRF token, and the headers for all later requests."""
+        for header in response.header_values(b"set-cookie"):
+            self._set_cookie(header, path_of(request))
+        self._login_headers = {**self._login_headers, **headers}
+        self._meta_token = token or self._meta_token
+
     def completed(self, request: Request) -> Request:
         """Add the cookies, the token and the origin, unless the user has given those headers."""
-        request = request.with_values(self._values)
+        request = _with_headers(request.with_values(self._values), self._login_headers)
         path = path_of(request)
         cookies = {
             name: value
@@ -90,8 +101,7 @@ class Session:
             is_browser = request.is_form or request.has_header("Cookie") or any(headers.values())
             if is_browser and not any(_INSTEAD_OF_ORIGIN.fullmatch(h) for h, _ in request.headers):
                 headers["Origin"] = f"http://{request.host}"
-        added = [item for item in headers.items() if item[1] and not request.has_header(item[0])]
-        return replace(request, headers=(*request.headers, *added))
+        return _with_headers(request, headers)
 
     def _token_fields(self, path: str) -> dict[str, str]:
         """Return the tokens of the form for this path, or else those of the latest form."""
@@ -109,6 +119,11 @@ class Session:
 
 def path_of(request: Request) -> str:
     return request.target.partition("?")[0]
+
+
+def _with_headers(request: Request, headers: Mapping[str, str]) -> Request:
+    added = [item for item in headers.items() if item[1] and not request.has_header(item[0])]
+    return replace(request, headers=(*request.headers, *added))
 
 
 def _with_token_field(request: Request, name: str, value: str) -> Request:

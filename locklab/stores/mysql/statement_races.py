@@ -23,7 +23,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping
-from itertools import permutations
+from itertools import product
 from typing import NamedTuple
 
 from locklab.engine.model.commands import WRITE_STEP, Argv
@@ -171,7 +171,9 @@ class RaceDetector:
         """
         between_identical = None
         for state, statements in states:
-            for first, second in permutations(statements, 2):
+            # Only a statement that takes locks can be interfered with, and most are plain reads.
+            locking = [s for s in statements if self._locks(state, _original_statement(state, *s))]
+            for first, second in product(locking, statements):
                 if first.worker == second.worker:
                     continue
                 reason = self._race_between(state, first, second)

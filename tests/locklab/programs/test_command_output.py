@@ -73,7 +73,7 @@ def test_a_file_created_during_the_search_is_kept(run, monkeypatch, check, expec
 
     monkeypatch.setattr(exploring, "explore", search)
     code, output = run(check, "--save=report.md")
-    assert code == expected and "Invariant:" in output.out
+    assert code == expected and output.out.startswith(("PASSED", "FAILED"))
     assert Path("report.md").read_text() == "my work"
 
 

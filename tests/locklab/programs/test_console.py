@@ -296,7 +296,7 @@ def test_a_worker_can_start_after_another_workers_lease_expires(explored, php):
     output, code = explored("--check", "mutual-exclusion")
     assert code == 1
     assert "FAILED: A and B are both in the critical section." in output.out
-    assert "Shortest failing schedule: A t B+ B (" in output.out
+    assert "--replay 'A t B+ B'" in output.out
     assert "starts late" in output.out
 
 

@@ -480,7 +480,7 @@ def lost_update(key="n"):
 def test_other_steps_are_folded_unless_requested():
     result = lost_update()
     folded, full = result.text(Style()), result.text(Style(), all_steps=True)
-    assert "... 4 steps of A and B" in folded and "GET seen" not in folded
+    assert "  5  A  GET n" in folded and "GET seen" not in folded
     assert "  1  A  GET seen" in full and "* 5  A  GET n" in full
 
 

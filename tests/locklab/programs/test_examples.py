@@ -97,7 +97,7 @@ JOBS = {
     ),
     "symfony": (
         php_packages("Symfony/Component/Lock", "Symfony/Component/Messenger", "Doctrine/DBAL"),
-        "row 7 of db.customers contains 60 at the end, but would contain 30 "
+        "row 7 of db.customers contains credit 60 at the end, but would contain credit 30 "
         "if the workers ran one at a time",
     ),
     "django": (

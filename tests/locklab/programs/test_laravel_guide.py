@@ -1,5 +1,6 @@
 """The commands of docs/laravel.md print what the guide shows."""
 
+import json
 import os
 import re
 import shlex
@@ -66,6 +67,7 @@ def assert_prints_its_report(name, folder):
     assert re.match(pattern, words(result.stdout)), result.stdout
     if name in ("race", "lock", "job"):  # The searches "fix" and "job-fix" pass with this fix.
         assert first_fix(result.stdout).startswith("Conditional update"), result.stdout
+        assert len(result.stdout.splitlines()) <= (25 if name == "lock" else 20), result.stdout
 
 
 @pytest.fixture
@@ -90,6 +92,20 @@ def run_phpunit(shop, locklab_folder):
 @pytest.mark.parametrize("name", SEARCHES)
 def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_on_path):
     assert_prints_its_report(name, tmp_path)
+
+
+@pytest.mark.needs("current-php", "mariadb", "virtual-time")
+def test_the_expired_lease_takes_at_most_forty_runs(tmp_path, current_php_on_path):
+    script = command_with("voucher-lock.php").rstrip() + " --json --first"
+    result = json.loads(run_search("lock", LOCKLAB, tmp_path, instead=script).stdout)
+    assert result["counterexample"]["anomaly"] == "expired lease"
+    assert result["program_runs"] <= 40
+
+
+def test_the_guide_and_the_readme_start_with_the_first_search():
+    search = blocks("sh")[1]
+    assert BLOCKS[0] == ("console", f"$ {search}")
+    assert search in (ROOT / "README.md").read_text("utf-8")
 
 
 def command_with(text):
@@ -117,8 +133,7 @@ EDIT_TASK = "sed -i 's/->onOneServer()/%s/' app/Console/Kernel.php"
 )
 def test_a_passing_search_fails_on_its_bug(command, bug, cause, tmp_path, current_php_on_path):
     """The search "fix" is not listed, because it has the same command as "race"."""
-    script = f'first() {{ {LOCKLAB} "$@" --first; }}\n{bug}\n{command_with(command)}'
-    result = run_search("scheduler", "first", tmp_path, instead=script)
+    result = run_search("scheduler", LOCKLAB, tmp_path, instead=f"{bug}\n{command_with(command)}")
     assert result.returncode == 1 and cause in words(result.stdout), result.stdout + result.stderr
 
 
@@ -219,7 +234,7 @@ def test_the_listings_are_from_the_application():
 @pytest.mark.parametrize(
     ("name", "command"),
     [
-        ("fix", "update.php app/Http/Controllers/VoucherController.php\nredeem"),
+        ("fix", "update.php app/Http/Controllers/VoucherController.php\nlocklab"),
         ("job-fix", "--ignore"),
     ],
 )
@@ -227,6 +242,7 @@ def test_a_fix_passes_with_mariadbs_snapshot_isolation(
     name: str, command: str, tmp_path: Path, current_php_on_path: None
 ) -> None:
     option = "'options' => [PDO::MYSQL_ATTR_INIT_COMMAND => 'SET innodb_snapshot_isolation = ON'],"
-    script = f'sed -i "/strict/a {option}" config/database.php\n{command_with(command)}'
+    script = f'sed -i "/strict/a {option}" config/database.php\n'
+    script += f"{command_with(command).rstrip()} --dialect mariadb"
     result = run_search(name, LOCKLAB, tmp_path, instead=script)
     assert result.returncode == 0, result.stdout + result.stderr

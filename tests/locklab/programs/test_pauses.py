@@ -5,6 +5,7 @@ import pytest
 from locklab import explore, replay, serializable_outcome
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.runtime.time_limit import OutOfTime
+from locklab.engine.search.context_bounding import ContextBoundedSearch
 from locklab.engine.search.time_use import TimeSurvey
 from locklab.stores import mariadb
 from tests.locklab.programs.conftest import PRELUDE
@@ -90,6 +91,30 @@ def test_coarse_clocks_reach_the_same_outcomes_with_fewer_runs(php, monkeypatch)
     assert coarse.verdict == exact.verdict == "holds within bounds"
     assert outcomes == expected and len(expected) == 5  # nobody, A, B, AB and BA
     assert coarse.pauses_reduced and coarse.program_runs < exact.program_runs
+
+
+def test_an_expired_lease_is_found_without_the_experiments_for_coarse_clocks(php):
+    worker = php(TIMED["a lease"].replace("WORK", UNSAFE + '$redis->set("at", time());'))
+    first, counted = (check(worker, setup=None, first=first) for first in (True, False))
+    assert first.verdict == counted.verdict == "violated" and counted.violating > 1
+    assert str(first.counterexample.schedule) == "A A t B B B B B A A A"
+    assert first.counterexample.confirmed and first.without_pauses.holds
+    assert first.program_runs <= 25
+    assert check(worker, setup=None, pauses=0).verdict == "holds within bounds"
+
+
+def test_the_stage_with_pauses_does_not_repeat_the_longest_round_without(php, monkeypatch):
+    rounds, run = [], ContextBoundedSearch._round
+    monkeypatch.setattr(
+        ContextBoundedSearch, "_round", lambda self, *how: rounds.append(how) or run(self, *how)
+    )
+    assert check(php(SAFE * 2), setup=None).verdict == "holds within bounds"
+    assert rounds.count((2, False)) == 1 and (2, True) not in rounds
+
+
+def test_a_bug_beside_a_lease_is_reported_without_a_pause(php):
+    result = check(php(TIMED["a lease"].replace("WORK", UNSAFE) + UNSAFE), setup=None)
+    assert result.verdict == "violated" and "t" not in str(result.counterexample.schedule)
 
 
 def test_a_stored_time_that_nothing_reads_needs_no_pause(php):

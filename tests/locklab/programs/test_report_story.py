@@ -36,11 +36,12 @@ def two_mistakes():
     return reviewed(locked(release=lambda me, token: me.redis.delete("k")))
 
 
-def test_the_cause_and_its_fix_come_first_and_another_mistake_last(two_mistakes):
-    opening, *_, last = two_mistakes.text(Style(200)).split("\n\n")
+def test_the_cause_comes_first_and_its_fix_before_another_mistake(two_mistakes):
+    opening, _, closing = two_mistakes.text(Style(200)).split("\n\n")
     labels = [line.partition(":")[0] for line in opening.splitlines()]
-    assert labels == ["FAILED", "Expired lease", "Fix", "Preconditions and code"]
-    mistake, command = last.splitlines()
+    assert labels == ["FAILED", "Expired lease", "Pause"]
+    fix, _, mistake, command, _, replay_command = closing.splitlines()
+    assert fix.startswith("Fix: ") and "--replay" in replay_command
     assert "DEL released k" in mistake and "--check correct-lock" in command
     assert "Store a random token" in two_mistakes.data["counterexample"]["lock"]
 
@@ -53,9 +54,8 @@ def test_a_saved_report_has_the_same_order(two_mistakes, render):
 
 def test_statistics_appear_only_with_all_steps(two_mistakes):
     short, full = (two_mistakes.text(Style(), all_steps) for all_steps in (False, True))
-    for routine in ("violated in", "Differing read", "Data compared", "Servers", "Notes"):
+    for routine in ("violated in", "Differing read", "Data compared", "Servers", "Bounds", "Notes"):
         assert routine in full and routine not in short
-    assert "Bounds: 2 workers, 1 pause, no injected failures." in short
     assert "Schedule counts are not probabilities." in two_mistakes.data["notes"]
 
 
@@ -72,7 +72,8 @@ def test_a_separately_found_mistake_comes_first_if_it_is_the_cause():
 
 
 def test_damage_also_fails_the_question_about_its_cause():
-    text = report(explore(reads_first, check=correct_lock))
+    result = render_exploration(explore(reads_first, check=correct_lock))
+    text = " ".join(result.text(Style(), all_steps=True).split())
     assert "FAILED No work repeated" in text and "FAILED Same data" in text
 
 

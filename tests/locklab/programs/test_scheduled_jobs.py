@@ -33,7 +33,7 @@ DESIGNS = {
     "released-lock": (
         "if ($claim('lock:report', 30)) { send(); $redis->del('lock:report'); }",
         "with client.lock('lock:report', timeout=30): send()",
-        f"{FAILED.strip()}never release it...decide redis_time_slot...#repeated",
+        f"{FAILED.strip()}never release it...decide redis_time_slot",
     ),
     "scheduled-time": (
         "$claim('email:2026-03-01T06:00') && send();",
@@ -44,7 +44,7 @@ DESIGNS = {
     "second": (
         "$claim('email:' . time()) && send();",
         "claim(f'email:{int(time.time())}') and send()",
-        "FAILED...They claimed different keys...the scheduled time",
+        "FAILED...They claimed different keys...the job's scheduled time",
     ),
     "short-ttl": (
         "$claim('email:2026-03-01', 2) && send();",

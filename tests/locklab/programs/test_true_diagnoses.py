@@ -110,7 +110,7 @@ def test_a_release_before_the_commit_is_shown():
 
     found, shown = diagnosis_of(score, setup=teams(postgres))
     assert {"SELECT pg_advisory_unlock(1)", "COMMIT"} <= set(shown)
-    assert "before it committed" in found.explanation
+    assert "before its write took effect" in found.misuse.problem
 
 
 @pytest.mark.parametrize(("used", "anomaly"), [(0, "lost update"), (1, "check-then-act")])

@@ -18,6 +18,7 @@ from locklab.stores.postgresql.passthrough import ClientSettings as PostgresSett
 pytestmark = [
     pytest.mark.server,
     pytest.mark.slow,
+    pytest.mark.usefixtures("every_statement_runs"),
     pytest.mark.parametrize(
         "database",
         [

@@ -59,4 +59,4 @@ def test_generated_ids_are_ignored_but_explicit_ids_are_compared(database, numbe
     bounds = {"check": serializable, "setup": tables, "pauses": 0}
     assert explore(orders, **bounds).verdict == "holds within bounds"
     found = explore(sits, **bounds).counterexample
-    assert found.reason.startswith("row 1 of shop.bill contains B at the end, but would contain A")
+    assert "row 1 of shop.bill contains who B at the end, but would contain who A" in found.reason

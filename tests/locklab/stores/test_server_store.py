@@ -111,6 +111,7 @@ def count(output, served, after, seen):
 
 
 @pytest.mark.slow(portable=True)
+@pytest.mark.usefixtures("every_statement_runs")
 def test_a_restored_server_behaves_like_the_original():
     seen, rng = Counter(), random.Random(3)
     for _ in range(25):
@@ -118,3 +119,27 @@ def test_a_restored_server_behaves_like_the_original():
     assert seen["steps"] == 25 * 14
     wanted = {"has read", "waits", "served", "two open", "40001", "25P02", "25P03", "23505"}
     assert wanted <= (+seen).keys(), seen
+
+
+@pytest.mark.slow(portable=True)
+@pytest.mark.parametrize(
+    ("statement", "limits", "runs"),
+    [
+        ("UPDATE account SET balance = 1", Timeouts(), 1),
+        ("UPDATE more SET word = statement_timestamp()::text", Timeouts(), 2),
+        ("UPDATE account SET balance = 1", LIMITS, 2),  # The idle timeout starts again.
+    ],
+)
+def test_a_statement_runs_again_in_a_snapshot_only_if_the_time_matters(
+    statement, limits, runs, monkeypatch
+):
+    with closing(Database(TABLES, limits)) as database:
+        make(database, "A", ("BEGIN",), 0)
+        start, sent, run = database.snapshot(), [], database._run
+        monkeypatch.setattr(database, "_run", lambda *all: sent.append(all) or run(*all))
+        outcomes = []
+        for now_ms in (0, 100):
+            database.restore(start)
+            outcomes.append((make(database, "A", (statement,), now_ms), database.snapshot()))
+        assert len(sent) == runs
+        assert (outcomes[0] == outcomes[1]) == (runs == 1)

@@ -6,7 +6,7 @@
         redis.setex("rates", 60, fetch())
         release()
 
-That is only a warning, because a cooldown that is lifted after a failure looks the same.
+That is only a doubt, because a cooldown that is lifted after a failure looks the same.
 
 Known gap: no error is injected into the work, so a missing `finally` shows only if the work
 throws with the given data.

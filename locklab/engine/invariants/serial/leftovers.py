@@ -5,8 +5,8 @@ A quota and a rate limit send the same commands:
     INCR exports:today        B counts its request,
     SET lock NX -> nil        and is then refused.
 
-That is right for a rate limit, but uses up a quota. Only the user can tell which it is, so the pass
-begins with this condition. A user who ignores the key gets a plain pass, and one who forbids it as
+That is right for a rate limit, but uses up a quota. Only the user can tell which it is, so the
+verdict is "undecided". A user who accepts or ignores the key gets a pass, and one who forbids it as
 a leftover gets a failure. A forbidden pattern that matches nothing written gets a warning.
 
 Known gap: nothing is reported about a row, or about a value that another worker has deleted or

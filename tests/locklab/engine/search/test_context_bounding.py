@@ -3,11 +3,17 @@
 import json
 import subprocess
 import sys
+from contextlib import closing
+from functools import reduce
+from types import SimpleNamespace
 
 import pytest
 
 from locklab import explore, mutual_exclusion, replay, serializable
+from locklab.engine.model.schedule import Schedule
 from locklab.engine.model.verdict import Coverage
+from locklab.engine.program import Program
+from locklab.engine.search.context_bounding import ContextBoundedSearch
 
 
 def late_race(me):
@@ -44,6 +50,39 @@ def test_more_than_two_preemptions_are_left_to_the_exhaustive_search(order, is_e
     )
     assert str(result.counterexample.schedule) == " ".join(order)
     assert result.counterexample.shortest != is_early
+
+
+def count_steps(ttl=None, **options):
+    """Run all rounds on workers that have 11 local states each, and so 121 states together."""
+
+    def worker(me):
+        for number in range(10):
+            me.redis.set(me.name, number, ex=ttl)
+
+    program = Program(worker, "AB", None, None)
+    with program.virtual(), closing(program.space(budget={"t": 1})) as space:
+        search = ContextBoundedSearch(space, lambda state, origin: None, 1, 200, **options)
+        return len(list(search.steps())), search.coverage
+
+
+def test_a_round_does_not_visit_a_state_again_with_more_switches():
+    assert count_steps() == (1044, Coverage(2))
+
+
+def test_two_preemptions_are_repeated_only_if_they_can_include_a_pause():
+    assert count_steps(needs_pause=True) == (564, Coverage(2))
+    assert count_steps(ttl=1, needs_pause=True) == (1722, Coverage(2, 2))
+
+
+def test_after_a_change_of_bounds_monitors_see_only_the_passage_of_time_again():
+    seen = []
+    monitor = SimpleNamespace(start=0, observe=lambda _, step: (seen.append(str(step.move)), None))
+    program = Program(leased, "AB", None, None)
+    with program.virtual(), closing(program.space(monitor, budget={"t": 1})) as space:
+        for long in (True, False):
+            space.allow_pauses(1, long=long)
+            reduce(space.after, Schedule.parse("A t"), space.start)
+    assert seen[1:] == ["A", "t", "t"]
 
 
 @pytest.mark.slow(portable=True)

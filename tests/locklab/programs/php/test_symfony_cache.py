@@ -122,6 +122,10 @@ def test_a_request_with_a_cold_cache_gets_a_verdict(current_php_on_path, tmp_pat
     (app := tmp_path / "index.php").write_text(APP)
     workers = {"A": request(app, "GET /"), "B": request(app, other)}
     found = explore(
-        workers, setup=lambda lab: lab.redis.set("base", 30), check=serializable_outcome, first=True
+        workers,
+        setup=lambda lab: lab.redis.set("base", 30),
+        check=serializable_outcome,
+        first=True,
+        accept=["repeated-write:price"],  # The value includes the time at which it expires.
     )
     assert found.verdict == verdict

@@ -12,7 +12,7 @@ from locklab.stores import postgres
 from locklab.stores.postgresql.protocol import cstring, message
 from tests.locklab.stores.plain import Plain
 
-pytestmark = pytest.mark.needs("postgresql")
+pytestmark = [pytest.mark.needs("postgresql"), pytest.mark.usefixtures("every_statement_runs")]
 TABLES = "CREATE TABLE t (n INT)", "INSERT INTO t VALUES (1), (2), (3), (4)"
 DECLARE = "DECLARE c CURSOR FOR SELECT n FROM t"
 HOLD = "DECLARE c CURSOR WITH HOLD FOR SELECT n FROM t"

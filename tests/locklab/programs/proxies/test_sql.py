@@ -75,7 +75,9 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
 def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
     output, code = explored(READ_THEN_WRITE % "", "--trace", prelude=prelude)
     assert "violated in 4 of 6 schedules" in output and code == 1
-    assert "row 1 of db.account contains 70 at the end, but would contain 40" in output
+    assert (
+        "row 1 of db.account contains balance 70 at the end, but would contain balance 40" in output
+    )
     assert "UPDATE account SET balance = 70 WHERE id = 1" in output.replace("'", "")
     output, code = explored(LOCKED, prelude=prelude)
     assert "no failing schedule among 24 " in output and code == 0
@@ -106,7 +108,7 @@ def test_using_another_database_is_undecided(explored):
 
 def test_an_invariant_can_be_a_sql_query(explored):
     rule = "SELECT * FROM account WHERE balance > 40"
-    output, code = explored(READ_THEN_WRITE % "", "--check", rule)
+    output, code = explored(READ_THEN_WRITE % "", "--check", rule, "--trace")
     assert output.startswith("FAILED: the query returns the row (1, 70) at the end.\nLost update:")
     found = "Shortest failing schedule: A B B A"
     assert (
@@ -259,10 +261,11 @@ def test_one_schedule_combines_redis_sql_and_time(explored, tmp_path, prelude):
     """The token differs in each run, both in Redis and in the rows that the worker reads back."""
     with (tmp_path / "schema.sql").open("a") as schema:
         schema.write("; CREATE TABLE run (id INT AUTO_INCREMENT PRIMARY KEY, token VARCHAR(40));")
-    output, code = explored(REDIS, prelude=prelude)
+    output, code = explored(REDIS, "--trace", prelude=prelude)
     assert "lock expires" in output and "VALUES ('token-A-1')" in output, output
     assert (
-        "row 1 of db.account contains 70 at the end, but would contain 40" in output and code == 1
+        "row 1 of db.account contains balance 70 at the end, but would contain balance 40" in output
+        and code == 1
     )
 
 
@@ -282,9 +285,10 @@ def test_a_lease_on_the_database_clock_expires_during_a_pause(explored, tmp_path
             "INSERT INTO lease VALUES (1, '2000-01-01')"
         )
     output, code = explored(LEASE)
-    assert "(time passes to 11000 ms)" in output and "db.lease 1 has passed" in output, output
+    assert "time passes to 11000 ms" in output and "db.lease 1 has passed" in output, output
     assert (
-        "row 1 of db.account contains 70 at the end, but would contain 40" in output and code == 1
+        "row 1 of db.account contains balance 70 at the end, but would contain balance 40" in output
+        and code == 1
     )
     output, code = explored(LEASE, "--pauses", "0")
     assert "no failing schedule among" in output and code == 0, output

@@ -189,7 +189,7 @@ def test_another_page_may_not_erase_a_message_that_symfony_would_keep(tmp_path, 
     options = "--app=app.php", "--first", "--pauses=0", f"--before={DOUBLE_CLICK}"
     command = [sys.executable, "-m", "locklab", "explore", "A=GET /pay", "B=GET /ping", *options]
     report = subprocess.run(command, capture_output=True, text=True).stdout
-    assert report.startswith(("FAILED", "UNDECIDED")) and "_symfony_flashes" in report, report
+    assert report.startswith(("FAILED", "UNDECIDED")) and "Done: /ping" in report, report
 
 
 @pytest.mark.needs("mariadb")
@@ -314,12 +314,14 @@ def test_the_applications_own_limiter_still_fails(laravel, store):
 
 
 @pytest.mark.needs("mariadb")
+@pytest.mark.repeat
 def test_state_in_the_database_may_expire_during_a_pause(laravel):
     laravel(ATOMIC, limit="60,1", store="database", counts_the_form=True)
     assert check(OPTION, *DATABASE, "--deadline=61000", pauses=1).startswith(BOTH)
 
 
 @pytest.mark.needs("mariadb")
+@pytest.mark.repeat
 def test_a_lock_beside_the_throttle_in_the_database_passes(laravel):
     route = "Cache::get('settings'); return locked(add(...)) ?: abort(409);"
     laravel(route, limit="60,1", store="database")
@@ -379,6 +381,7 @@ def test_a_use_of_the_session_that_only_a_race_reaches_is_a_doubt(laravel):
     assert "in a way that no serial run does" in check(OPTION)
 
 
+@pytest.mark.repeat
 def test_a_search_that_gives_up_prints_the_option(laravel):
     laravel(ATOMIC, limit="60,1", middleware="fn ($each) => $each->throttleWithRedis()")
     report = check("--moves=3")
@@ -394,6 +397,7 @@ def test_the_lock_check_and_the_json_name_what_was_left_out(laravel):
     assert json.loads(check(OPTION, "--json"))["private_middleware"] == ["session", "throttle"]
 
 
+@pytest.mark.repeat
 def test_python_has_the_same_option_and_replays_with_it(laravel):
     laravel("return add();", limit="60,60", settings="'session.driver' => 'array',")
     worker = request("app.php", "GET /add")

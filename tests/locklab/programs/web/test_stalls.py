@@ -59,9 +59,10 @@ def test_a_deadline_option_raises_the_limit(check):
 def test_a_request_stalls_until_its_lock_of_a_day_expires(check):
     lock = "$redis->set('lock', 1, ['nx', 'ex' => 86400]) or refuse(409);"
     report = check(f"{lock} $redis->set('n', $redis->get('n') + 1); $redis->del('lock');")
-    assert report.startswith("FAILED") and "1 day) lock expires" in report, report
+    assert report.startswith("FAILED") and "1 day; lock expires" in report, report
 
 
+@pytest.mark.repeat
 def test_a_user_who_is_refused_after_a_deadline_may_still_be_logged_in(check):
     report = check("time() < $redis->get('offer') or refuse(410); $redis->incr('orders');")
     assert report.startswith("PASSED") and "stalls of over" not in report, report

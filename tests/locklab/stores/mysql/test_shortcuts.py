@@ -11,7 +11,7 @@ from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.client_settings import ClientSettings
 from locklab.stores.sql_commands import command
 
-pytestmark = pytest.mark.needs("mariadb")
+pytestmark = [pytest.mark.needs("mariadb"), pytest.mark.usefixtures("every_statement_runs")]
 
 ADD, IDS = "INSERT INTO sale (n) VALUES (1)", "SELECT id FROM sale"
 

@@ -84,6 +84,7 @@ def test_a_race_on_a_zero_date_is_found_and_its_fix_passes(product):
 
 
 @on_mysql
+@pytest.mark.usefixtures("every_statement_runs")
 def test_a_restored_transaction_still_accepts_a_zero_date():
     store = mysql(TABLE).store()
 

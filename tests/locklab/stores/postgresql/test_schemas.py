@@ -8,7 +8,11 @@ from locklab.stores import postgres
 from locklab.stores.sql_commands import command, result
 from locklab.stores.sql_script import extract_statements
 
-pytestmark = [pytest.mark.server, pytest.mark.needs("postgresql")]
+pytestmark = [
+    pytest.mark.server,
+    pytest.mark.needs("postgresql"),
+    pytest.mark.usefixtures("every_statement_runs"),
+]
 
 DUMP = """
 SET transaction_timeout = 0;

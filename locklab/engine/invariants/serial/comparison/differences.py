@@ -6,6 +6,7 @@ import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from locklab.engine.invariants.serial.comparison.matching import Item, Renaming
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
@@ -19,6 +20,19 @@ _STREAM_ID = re.compile(r"\d+-\d+, ")
 SERIALLY = "if the workers ran one at a time"
 
 
+class Link(NamedTuple):
+    """Other data with a generated value that a cell shares in only one of the two states.
+
+    Attributes:
+        cell: the index of the cell that has the value.
+        is_missing: whether they share it only after the serial execution.
+    """
+
+    record: Record
+    cell: int
+    is_missing: bool
+
+
 @dataclass(frozen=True, slots=True)
 class Difference:
     """A record that is extra, missing or different.
@@ -30,12 +44,14 @@ class Difference:
             differ in when or whether they expire.
         is_reordered: whether both are lists with the same items, apart from generated IDs, tokens
             and the time that passed.
+        link: why the cells differ, if they have the same text.
     """
 
     actual: Record | None
     expected: Record | None
     cells: tuple[int, ...]
     is_reordered: bool = False
+    link: Link | None = None
 
     @property
     def record(self) -> Record:
@@ -51,10 +67,7 @@ class Difference:
 
     @property
     def subject(self) -> str:
-        table, name = self.record.table, shortened(self.record.qualified_name, _MAX_NAME_WIDTH)
-        if not table:
-            return name
-        return f"row {name} of {table}" if name else f"a row of {table}"
+        return _subject(self.record)
 
     @property
     def sort_key(self) -> tuple[bool, str]:
@@ -76,9 +89,9 @@ class Difference:
 
     def as_violation(self, condition: str = SERIALLY) -> Violation:
         """`condition` says when the record would have its expected value."""
-        record = self.record
-        place = Place(record.container, bool(record.table), record.name if record.table else "")
-        return Violation(self._sentence(condition), Breach.DATA, data=[place])
+        records = [self.record, *([self.link.record] if self.link else [])]
+        places = [Place(e.container, bool(e.table), e.name if e.table else "") for e in records]
+        return Violation(self._sentence(condition), Breach.DATA, data=places)
 
     def _sentence(self, condition: str) -> str:
         if self.is_reordered:
@@ -89,9 +102,21 @@ class Difference:
                 f"{excerpt(ours, theirs, _MAX_WIDTH)} at the end, but would be "
                 f"{excerpt(theirs, ours, _MAX_WIDTH)} {condition}"
             )
-        actual, _ = self._predicate(self.actual, self.expected)
+        actual, unchanged = self._predicate(self.actual, self.expected)
         _, expected = self._predicate(self.expected, self.actual)
+        if expected == unchanged:
+            return f"{self.subject} {actual} {self._other_meaning} {condition}"
         return f"{self.subject} {actual} at the end, but would {expected} {condition}"
+
+    @property
+    def _other_meaning(self) -> str:
+        """An ID or a token that reads alike on both sides differs in what else has it."""
+        if self.link is None:
+            return "at the end, but would refer to other data"
+        record, cell, is_missing = self.link
+        other, _ = Difference(record, None, (cell,))._predicate(record, record)
+        relation = "match" if is_missing else "differ"
+        return f"and {_subject(record)} {other} at the end, but the two would {relation}"
 
     def _predicate(self, record: Record | None, other: Record | None) -> tuple[str, str]:
         """Describe one side, in the present tense and in the infinitive."""
@@ -108,15 +133,24 @@ class Difference:
         if record.kind is not Kind.ROW:
             text = _excerpt(record, other, 0)
             return f"is {text}", f"be {text}"
+        visible = [index for index in self.cells if _value(record, index) != _value(other, index)]
+        cells = visible if visible and other else self.cells
         text = ", ".join(
-            (f"{record.cells[index].column} " if len(record.cells) > 1 else "")
+            (f"{record.cells[index].column} " if record.table or len(record.cells) > 1 else "")
             + _excerpt(record, other, index)
-            for index in self.cells[:_MAX_COLUMNS]
+            for index in cells[:_MAX_COLUMNS]
             if index < len(record.cells)
         )
-        if len(self.cells) > _MAX_COLUMNS:
+        if len(cells) > _MAX_COLUMNS:
             text += f", {ELLIPSIS}"
         return f"contains {text}", f"contain {text}"
+
+
+def _subject(record: Record) -> str:
+    table, name = record.table, shortened(record.qualified_name, _MAX_NAME_WIDTH)
+    if not table:
+        return name
+    return f"row {name} of {table}" if name else f"a row of {table}"
 
 
 def _value(record: Record | None, index: int) -> str:
@@ -137,8 +171,13 @@ def _excerpt(record: Record, other: Record | None, index: int) -> str:
     return excerpt(_value(record, index), _value(other, index), _MAX_WIDTH)
 
 
-def explain(extra: list[Item], missing: list[Item], renaming: Renaming) -> Iterator[Difference]:
-    """Turn unmatched items into differences, pairing those that can have the same name."""
+def explain(
+    extra: list[Item], missing: list[Item], renaming: Renaming, actual: list[Item]
+) -> Iterator[Difference]:
+    """Turn unmatched items into differences, pairing those that can have the same name.
+
+    `actual` has all items of the state to which the `extra` ones belong.
+    """
     groups: defaultdict[Hashable, list[Item]] = defaultdict(list)
     for item in missing:
         groups[item.record.kind, item.record.namespace, item.name.shape].append(item)
@@ -158,11 +197,31 @@ def explain(extra: list[Item], missing: list[Item], renaming: Renaming) -> Itera
                 # If only their IDs differ, other data refers to the wrong entry of a stream.
                 and _item(item.record, cells[0]) != _item(other.record, cells[0])
             )
-            yield Difference(item.record, other.record, cells, is_reordered)
+            is_alike = all(_value(item.record, i) == _value(other.record, i) for i in cells)
+            link = _link(item, other, renaming, actual) if cells and is_alike else None
+            yield Difference(item.record, other.record, cells, is_reordered, link)
         else:
             yield Difference(item.record, None, tuple(item.cells))
     for group in groups.values():
         yield from (Difference(None, item.record, tuple(item.cells)) for item in group)
+
+
+def _link(item: Item, expected: Item, renaming: Renaming, actual: list[Item]) -> Link | None:
+    """Find the other cell whose ID or token keeps a cell from matching its own text."""
+    size = len(renaming)
+    renaming.unify(item.name, expected.name)
+    common = sorted(item.cells.keys() & expected.cells.keys())
+    at = next((i for i in common if not renaming.unify(item.cells[i], expected.cells[i])), None)
+    obstacle = None if at is None else renaming.obstacle(item.cells[at], expected.cells[at])
+    renaming.truncate(size)
+    if obstacle is None:
+        return None
+    symbol, is_missing = obstacle
+    for each in actual:
+        for index, term in each.cells.items():
+            if symbol in term.symbols and not (each is item and index == at):
+                return Link(each.record, index, is_missing)
+    return None
 
 
 def _has_same_items(actual: Item, expected: Item, renaming: Renaming) -> bool:

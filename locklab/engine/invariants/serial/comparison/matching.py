@@ -93,6 +93,19 @@ class Renaming:
         self.truncate(size)
         return unified
 
+    def obstacle(self, actual: Term, expected: Term) -> tuple[Symbol, bool] | None:
+        """Return an actual symbol that is already paired in a way that keeps the terms apart.
+
+        The flag says whether it has the expected partner. Otherwise, it is the term's own.
+        """
+        sources = {target: source for source, target in self._mapping.items()}
+        for source, target in zip(actual.symbols, expected.symbols, strict=False):
+            if sources.get(target, source) != source:
+                return sources[target], True
+            if self._mapping.get(source, target) != target:
+                return source, False
+        return None
+
     def truncate(self, size: int) -> None:
         """Undo all but the first `size` entries."""
         while len(self) > size:

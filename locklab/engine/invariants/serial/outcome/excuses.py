@@ -2,7 +2,29 @@
 
 Leaving out a worker that wrote nothing explains the data, but would also hide a request that was
 silently dropped, so it needs an excuse. In each part of the `TABLE`, the first row that fits
-applies. docs/excuses.md defines the terms, and contains the output of `as_markdown`.
+applies. If several serial runs have the schedule's data, the one closest to a pass is used.
+
+    ending     a request                                 a program or function
+    succeeded  gets the same status and message as when  has the same result as when it works alone
+               it works alone                            or, without one, the same last line
+    refused    gets 4xx or 503
+    failed     gets another 5xx, or dies afterwards      throws or exits with an error
+    unclear    gets any other response                   ends in any other way, or never finishes
+
+The rows use these terms:
+
+* A worker that changed nothing may be *left out*. If B gives up on a busy lock, the data is
+  compared with a run of A alone. If B has filled a cache first, see `retries`.
+* A *guarded write* has a condition, as in `UPDATE ... WHERE version = 7`. It is refused if it
+  affects no rows.
+* An *SQL conflict* is a deadlock, a serialization failure or a duplicate key. In a table of locks,
+  such as Laravel's `cache_locks`, a duplicate key counts as a busy lock instead.
+* A *conflict* is an SQL conflict, a busy lock or a refused guarded write.
+* A *lock timeout* means that the worker was refused a lock or a guarded write in a schedule in
+  which the clock advanced, as when `$lock->block(5)` gives up.
+* A *temporary value* is one that another worker writes and then replaces, such as "processing".
+* A worker's work is *not needed* if the serial run refuses it too, or it does less there than when
+  it runs first. For example, B gives up on the lock for a seat that it would have found taken.
 """
 
 from __future__ import annotations
@@ -24,7 +46,7 @@ RETRY_STATUSES = 408, 409, 412, 423, 425, 429, 503
 
 
 class Result(NamedTuple):
-    """An objection: its name in the manual, and how to build the violation or the doubt."""
+    """An objection: its name in the table, and how to build the violation or the doubt."""
 
     label: str
     finding: Callable[[Evidence], Violation | Doubt]
@@ -44,7 +66,7 @@ class Row(NamedTuple):
 
     @property
     def number(self) -> int:
-        """Its number in the manual."""
+        """Its number in the JSON output and in `as_markdown`."""
         return ROWS.index(self) + 1
 
     def finding(self, evidence: Evidence) -> Violation | Doubt:
@@ -76,6 +98,8 @@ def _violation(w: Evidence, text: str) -> Violation:
 
 def _difference(w: Evidence) -> Violation:
     serially = f"but would have {phrase(w.run.ended)}" if w.run else "which would not happen"
+    if w.run and phrase(w.run.ended) == phrase(w.ended):  # Only the meaning of an ID differs.
+        serially = "which would refer to other data"
     return _violation(w, f"worker {w.worker} {phrase(w.ended)}, {serially} {SERIALLY}")
 
 
@@ -245,7 +269,7 @@ def judge(evidence: Evidence, rows: Iterable[Row]) -> Row | None:
 
 
 def as_markdown() -> str:
-    """Return the table as the manual prints it."""
+    """Return the numbered table, which the command in docs/excuses.md prints."""
     lines, number = ["| Row | Ending | Evidence | Result |", "|--:|---|---|---|"], 0
     for heading, rows in TABLE.items():
         lines.append(f"| | | **{heading}** | |")

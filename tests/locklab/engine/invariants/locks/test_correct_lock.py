@@ -152,7 +152,8 @@ def test_a_write_after_the_release_is_named():
 
     result = explore(worker, setup=setup, check=correct_lock)
     assert "k was released before the work: a row of db.t" in report(result)
-    assert "FAILED No work without the lock" in report(result)
+    whole = render_exploration(result).text(Style(), all_steps=True)
+    assert "FAILED No work without the lock" in " ".join(whole.split())
 
 
 def test_a_team_may_carry_on_after_a_timeout_but_not_after_a_refusal():

@@ -58,7 +58,7 @@ def test_a_path_without_the_release_is_shown(worker, ending):
 def test_every_report_mentions_it_once(refused, verdict):
     result = explore(correct(fill_or_throw, refused), check=correct_lock, pauses=0)
     assert result.verdict is verdict
-    for text in str(result), render_exploration(result).text(Style()):
+    for text in str(result), render_exploration(result).text(Style(), all_steps=True):
         assert " ".join(text.split()).count("can keep every worker out") == 1
 
 

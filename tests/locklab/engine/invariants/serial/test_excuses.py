@@ -1,5 +1,6 @@
-"""The table of excuses: the manual prints it, and a request's refusal must be truthful."""
+"""The table of excuses: a command prints it, and a request's refusal must be truthful."""
 
+import re
 import sqlite3
 from pathlib import Path
 
@@ -15,10 +16,10 @@ HOLDS = "holds within bounds"
 CREATED, TAKEN = Response(201), Response(422, body="The name has already been taken.")
 
 
-def test_the_manual_prints_the_table():
-    manual = Path(__file__).parents[5] / "docs" / "excuses.md"
-    table = as_markdown()
-    assert f"\n\n{table}\n\n" in manual.read_text(encoding="utf-8"), f"Paste this:\n{table}"
+def test_the_command_in_the_manual_prints_the_table(capsys):
+    manual = (Path(__file__).parents[5] / "docs" / "excuses.md").read_text("utf-8")
+    exec(re.search(r'python -c "(.+)"', manual)[1], {})
+    assert capsys.readouterr().out == as_markdown() + "\n"
 
 
 def sign_up(names, on_duplicate, in_serial_run=TAKEN, check=serializable_outcome):

@@ -1,0 +1,62 @@
+"""Log a user of a Laravel application in by ID, without a password or a login form.
+
+`login.php` takes the place of the front controller for this one request, so the application
+creates the session or the token itself.
+"""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass, replace
+from pathlib import Path
+from urllib.parse import urlencode
+
+from locklab.programs.laravel.project import ROOT_VARIABLE
+from locklab.programs.web.application import Application, parse_application
+from locklab.programs.web.request_controller import Conversation, RequestFailed
+from locklab.programs.web.session import Session, path_of
+from locklab.programs.web.syntax import Request
+
+#: Laravel would otherwise remember the login's address, and `back()` would redirect to it.
+_NOT_A_PAGE = "X-Requested-With", "XMLHttpRequest"
+
+
+@dataclass(frozen=True)
+class Login:
+    """The user with this ID, of the application in `root`, for the workers with these names.
+
+    `text` is the argument of --as.
+    """
+
+    text: str
+    names: str
+    user: str
+    root: Path
+
+    def __str__(self) -> str:
+        return f"--as {self.text}"
+
+    @property
+    def server(self) -> Application:
+        app = parse_application(Path(__file__).with_suffix(".php"))
+        environment = {**app.environment, ROOT_VARIABLE: str(self.root)}
+        return replace(app, text="the login of --as", environment=environment)
+
+    def send(self, route: Request, session: Session) -> Conversation:
+        """Give the session what it needs for a request to this route."""
+        query = {"id": self.user, "method": route.method, "path": path_of(route)}
+        # A host or a tenant's header may select the users. Placeholders have no value yet.
+        headers = [(name, value) for name, value in route.headers if "{" not in (value or "")]
+        target = f"/_locklab/login?{urlencode(query, errors='surrogateescape')}"
+        request = Request(str(self), "GET", target, (*headers, _NOT_A_PAGE), is_json=True)
+        response = yield session.completed(request)
+        try:
+            result = json.loads(response.body)
+            if "problem" in result:
+                raise RequestFailed(f"{self}: {result['problem']}.")
+            session.log_in(request, response, result["headers"], result["token"])
+        except (ValueError, KeyError, TypeError):  # The application answered instead.
+            raise RequestFailed(
+                f"{self}: the login {response.comparable().describe()}. Read the application's "
+                "log, or log in with --before instead."
+            ) from None

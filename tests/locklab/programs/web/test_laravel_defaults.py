@@ -1,0 +1,237 @@
+"""`locklab explore` in a Laravel folder, without --app, and its --as option.
+
+test_laravel_guide.py has the searches. Most tests here need only each request's serial response.
+"""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from locklab.command import laravel
+from locklab.command.explore_options import Options
+from locklab.command.replay_line import command_line
+from locklab.engine.model.errors import LabkitError
+from tests.project.source import ROOT
+
+pytestmark = pytest.mark.needs("current-php", "mariadb", "virtual-time")
+
+REDEEM = "POST /vouchers/redeem code=XMAS"
+#: Sanctum is not in Debian, so this has the parts of it that a login meets.
+SANCTUM = r"""
+namespace Laravel\Sanctum\Http\Middleware {
+    class EnsureFrontendRequestsAreStateful {
+        function handle($request, $next) {
+            $isFrontend = $request->header('Origin') === 'http://' . config('sanctum.stateful')[0];
+            $web = $isFrontend ? app('router')->getMiddlewareGroups()['web'] : [];
+            return app(\Illuminate\Pipeline\Pipeline::class)
+                ->send($request)->through($web)->then($next);
+        }
+    }
+}
+namespace {
+    config(['auth.guards.sanctum.driver' => 'sanctum', 'auth.guards.api.driver' => 'passport']);
+    config(['sanctum.stateful' => ['spa.test']]);
+    Auth::viaRequest('passport', fn () => null);
+    Auth::viaRequest('sanctum', fn ($request) => auth('web')->user()
+        ?? App\Models\User::find(substr($request->bearerToken() ?? '', strlen('key-'))));
+    $auth = Illuminate\Auth\Middleware\Authenticate::class;
+    $frontend = Laravel\Sanctum\Http\Middleware\EnsureFrontendRequestsAreStateful::class;
+    $who = function () {
+        request()->user()->increment('credit');
+        return (request()->bearerToken() ? 'token' : 'session') . ' of ' . auth()->id();
+    };
+    Route::get('/{any}', fn () => 'a page')->where('any', '.*');
+    Route::post('/web', $who)->middleware(['web', $auth]);
+    Route::post('/web-sanctum', $who)->middleware(['web', "$auth:sanctum"]);
+    Route::post('/token', $who)->middleware(['api', "$auth:api,sanctum"]);
+    Route::post('/frontend', $who)->middleware([$frontend, 'api', "$auth:sanctum"]);
+    Route::post('/passport', $who)->middleware(['api', "$auth:api"]);
+    Route::post('/lock', fn () => Cache::lock('a', 5)->get(fn () => DB::select('SELECT 1')));
+    Route::post('/broken', fn () => throw new Exception('No doctor is in.'));
+    Route::post('/count', fn () => DB::table('users')->increment('credit', Cache::increment('n')));
+}
+"""
+FACADES = [
+    f"class_alias('Illuminate\\Support\\Facades\\{n}', '{n}');"
+    for n in ["Auth", "Route", "Cache", "DB"]
+]
+CREATE_TOKEN = "function createToken() { return (object) ['plainTextToken' => \"key-$this->id\"]; }"
+
+
+def edit(file, old, new):
+    assert old in (text := file.read_text("utf-8"))
+    file.write_text(text.replace(old, new, 1), "utf-8")
+
+
+@pytest.fixture
+def shop(tmp_path, monkeypatch, current_php_on_path):
+    folder = shutil.copytree(ROOT / "examples/laravel-app", tmp_path / "my shop")
+    routes = SANCTUM.replace("namespace {", "namespace {" + "".join(FACADES))
+    (folder / "routes/more.php").write_text(f"<?php {routes}", "utf-8")
+    first = "Route::middleware('web')"
+    edit(
+        folder / "app/Providers/RouteServiceProvider.php",
+        first,
+        f"require base_path('routes/more.php'); {first}",
+    )
+    edit(folder / "app/Models/User.php", "protected $guarded", f"{CREATE_TOKEN} protected $guarded")
+    # Laravel 10 has no default settings for these drivers.
+    stores = "'array' => ['driver' => 'array'], 'file' => ['driver' => 'file', 'path' => %s],"
+    stores %= "storage_path('framework/cache/data')"
+    edit(folder / "config/cache.php", "'stores' => [", f"'stores' => [{stores}")
+    sessions = "'files' => storage_path('framework/sessions'),"
+    edit(folder / "config/session.php", "'table'", f"{sessions} 'table'")
+    (folder / "storage/framework/sessions").mkdir()
+    monkeypatch.chdir(folder)
+    return folder
+
+
+def explore(*words, **variables):
+    command = [sys.executable, "-m", "locklab", "explore", *words, "--dialect=mariadb"]
+    result = subprocess.run(command, capture_output=True, text=True, env=os.environ | variables)
+    return result.returncode, " ".join((result.stdout + result.stderr).split())
+
+
+def chosen(**options):
+    result = laravel.with_defaults(Options(program=[REDEEM], **options))
+    return result.app, result.dialect, list(result.setup)
+
+
+MIGRATE = "php artisan migrate --force"
+
+
+def test_the_defaults_follow_the_options_that_are_given(shop, capsys):
+    assert chosen() == ("public/index.php", "mysql", [f"{MIGRATE} --seed"])
+    assert capsys.readouterr().err == (
+        f'Laravel: --app public/index.php --dialect mysql --setup "{MIGRATE} --seed" '
+        "(cache: database, sessions: database)\n"
+    )
+    assert chosen(setup=["seed"], dialect="mariadb")[1:] == ("mariadb", [MIGRATE, "seed"])
+    assert chosen(sql=["a.sql"])[1:] == ("mysql", [])
+    assert chosen(sql=["a.sql"], setup=["seed"])[2] == ["seed"]
+    assert chosen(app="public") == ("public", None, [])
+    assert laravel.with_defaults(program := Options(program=["php artisan list"])) is program
+    (shop / "database/seeders/DatabaseSeeder.php").unlink()
+    assert chosen()[2] == [MIGRATE]
+
+
+def test_the_kind_of_database_comes_from_the_settings(shop):
+    (shop / ".env").write_text("DB_CONNECTION=pgsql\n", "utf-8")
+    assert chosen()[1] == "postgresql"
+    edit(shop / "config/database.php", "'driver' => 'pgsql',", "'url' => env('DB_URL'),")
+    (shop / ".env").write_text("DB_CONNECTION=pgsql\nDB_URL=sqlite:///app.sqlite\n", "utf-8")
+    assert chosen()[1] in ("mariadb", "mysql")
+    assert chosen(sql=["a.sql"])[1] is None
+    (shop / ".env").write_text("DB_CONNECTION=sqlsrv\n", "utf-8")
+    with pytest.raises(LabkitError, match=r'database is "sqlsrv".*add --dialect'):
+        chosen()
+
+
+def test_sessions_in_a_cookie_are_refused(shop, monkeypatch):
+    monkeypatch.setenv("SESSION_DRIVER", "cookie")
+    with pytest.raises(LabkitError, match="SESSION_DRIVER is cookie"):
+        chosen()
+
+
+def test_a_replay_keeps_the_settings_that_were_typed_before_the_command(monkeypatch):
+    assert not command_line().startswith("env ")
+    monkeypatch.setenv("CACHE_STORE", "redis")
+    assert command_line().startswith("env CACHE_STORE=redis ")
+
+
+def test_the_settings_are_read_in_the_sandbox(shop):
+    edit(shop / "config/app.php", "return", "file_put_contents('composer.json', ''); return")
+    with pytest.raises(LabkitError, match=r"could not be read.*composer\.json"):
+        chosen()
+    assert (shop / "composer.json").read_text("utf-8")
+
+
+def test_nothing_is_migrated_without_protection(shop, monkeypatch):
+    monkeypatch.setattr(laravel.seccomp, "unavailable", lambda: "no seccomp")
+    with pytest.raises(LabkitError, match="could reach your real database"):
+        chosen(unprotected=True)
+
+
+def test_an_application_without_its_packages_is_named(shop):
+    (shop / "bootstrap/autoload.php").unlink()
+    with pytest.raises(LabkitError, match="composer install"):
+        chosen()
+
+
+@pytest.mark.parametrize(
+    ("values", "expected"),
+    [
+        (["1"], [("AB", "1")]),
+        (["B=7", "A=x-1"], [("B", "7"), ("A", "x-1")]),
+        (["1", "2"], "logs worker A in twice"),
+        (["C=1"], "must be the ID of a user"),
+        (["A="], "must be the ID of a user"),
+        (["a=1"], "must be the ID of a user"),
+    ],
+)
+def test_as_names_workers_and_a_user(values, expected, shop):
+    options = Options(as_=values)
+    if isinstance(expected, str):
+        with pytest.raises(LabkitError, match=expected):
+            laravel.logins(options, "AB")
+    else:
+        assert [(each.names, each.user) for each in laravel.logins(options, "AB")] == expected
+
+
+def test_as_finds_the_application_of_app(shop, monkeypatch):
+    monkeypatch.chdir(shop.parent)
+    for app in "my shop/public/index.php", "my shop/public":
+        assert laravel.logins(Options(app=app, as_=["1"]), "AB")[0].root == shop
+    with pytest.raises(LabkitError, match="only with Laravel"):
+        laravel.logins(Options(app="index.php", as_=["1"]), "AB")
+
+
+def test_each_route_gets_the_login_that_its_guard_accepts(shop):
+    files = {path: path.read_bytes() for path in shop.rglob("*") if path.is_file()}
+    routes = "A=POST /web", "B=POST /web-sanctum", "C=POST /token", "D=POST /frontend"
+    _, report = explore(*routes, "--as=A=1", "--as=B=2", "--as=C=2", "--as=D=1", "--dry-run")
+    expected = "session of 1", "session of 2", "token of 2", "session of 1"
+    assert re.findall(r"(?:session|token) of \d", report) == list(expected), report
+    assert {path: path.read_bytes() for path in files} == files
+
+
+@pytest.mark.sample(2)
+@pytest.mark.parametrize(
+    ("words", "variables", "message"),
+    [
+        ([REDEEM], {}, "got 419 .* --as A=1 --as B=2 for two users, or with --as 1"),
+        (["POST /token"], {}, "got 401 .* Log in first, with --as A=1 --as B=2"),
+        ([REDEEM, "--as=9"], {}, '--as 9: the guard "web" has no user with the ID 9'),
+        (["POST /token", "--as=9"], {}, 'the guard "sanctum" has no user with the ID 9'),
+        (["POST /passport", "--as=1"], {}, 'guard "api" is neither a session guard nor'),
+        ([REDEEM, "--as=1"], {"SESSION_DRIVER": "array"}, "SESSION_DRIVER is array"),
+        ([REDEEM, "--as=1"], {"SESSION_DRIVER": "file"}, "stored in a file.*SESSION_DRIVER"),
+        (["POST /api/customers"], {}, "got 422 .* date is 2026-01-01, and --start"),
+        (["POST /broken"], {}, "got 500 .* last lines: No doctor is in. "),
+        (["POST /lock"], {"CACHE_STORE": "file"}, "uses a lock in .* CACHE_STORE=redis"),
+        (["POST /lock"], {"CACHE_STORE": "array"}, "uses a lock in .* CACHE_STORE=redis"),
+    ],
+)
+def test_a_check_that_cannot_work_says_what_to_change(words, variables, message, shop):
+    exit_code, report = explore(*words, **variables)
+    assert exit_code == 3 and re.search(message, report), report
+
+
+@pytest.mark.repeat
+def test_a_cache_in_files_is_named(shop):
+    exit_code, report = explore("POST /count", CACHE_STORE="file")
+    assert exit_code == 2 and "CACHE_STORE=redis" in report and "--ignore-file" not in report, (
+        report
+    )
+
+
+@pytest.mark.repeat
+def test_file_sessions_work_with_separate_logins(shop):
+    exit_code, report = explore(
+        REDEEM, "--as=A=1", "--as=B=2", SESSION_DRIVER="file", CACHE_STORE="file"
+    )
+    assert exit_code == 1 and "Check-then-act" in report, report
