@@ -7,7 +7,7 @@ from lockcourse.checklist.decision import Decision
 from lockcourse.checklist.migration.vocabulary import check
 from lockcourse.checklist.model import deny
 from lockcourse.checklist.model.schema import Fact
-from lockcourse.checklist.records import Record, record
+from lockcourse.checklist.records import Record, combined, record
 from lockcourse.checklist.saved import Saved
 from lockcourse.checklist.view.document import FREE_TEXT_FIELDS
 
@@ -19,6 +19,8 @@ class Draft:
         answers: the answers as given, including invalid ones.
         typed: the record's free-text fields, such as `name`.
         history: the earlier records of this decision.
+        review: the answers to the review of this rule's lock.
+        others: the operation's other rules, which its record includes.
 
     >>> draft = Draft()
     >>> draft.set("problem", "oversell")
@@ -30,6 +32,8 @@ class Draft:
         self.answers: dict[str, Any] = {}
         self.typed: dict[str, str] = {}
         self.history: list[dict[str, Any]] = []
+        self.review: dict[str, str] = {}
+        self.others: list[Draft] = []
 
     @property
     def decision(self) -> Decision:
@@ -62,11 +66,18 @@ class Draft:
         self.answers.update({key: after[key] for key in after if after[key] != before.get(key)})
 
     def record(self, form: str = "adr", **more: Any) -> Record:
-        """The decision record. Its JSON also keeps the invalid answers."""
+        """The record of all rules. Free-text fields in `more` are for this rule only."""
+        rules = [(self.decision, self._own_record(form, **more))]
+        for other in (other for other in self.others if other.answers):
+            rules.append((other.decision, other._own_record(form, page=more.get("page", ""))))
+        return combined(rules)
+
+    def _own_record(self, form: str, **more: Any) -> Record:
+        """Its JSON also keeps the invalid answers."""
         decision = self.decision
         unused = {key: value for key, value in self.answers.items() if key not in decision.answers}
         more = {**self.typed, **more}
-        return record(decision, form=form, unused=unused, **more)
+        return record(decision, form=form, unused=unused, review=self.review, **more)
 
     def save(self, path: str | Path, form: str = "adr", **more: Any) -> tuple[Path, ...]:
         """Write the record as Markdown and JSON. Existing files are never overwritten."""
@@ -78,3 +89,7 @@ class Draft:
             self.answers = saved.answers | saved.unused
             self.typed = dict(saved.typed)
             self.history = [dict(entry) for entry in saved.decision.history]
+            self.review = dict(saved.review_answers)
+            self.others = [Draft() for _ in saved.others]
+            for draft, other in zip(self.others, saved.others, strict=True):
+                draft.restore(other)

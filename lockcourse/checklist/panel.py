@@ -14,15 +14,20 @@ _STYLE = "color:var(--jp-ui-font-color1,CanvasText);line-height:1.45"
 def static_html(page: Draft) -> str:
     """The answers and their result, or the groups of situations if there are no answers yet."""
     if page.answers:
-        decision = page.decision
-        title = page.typed.get("name") or decision.title
-        body = _table(decision.answered) + _text(decision.first_screen)
-        if details := details_text(decision.view):
-            body += f"<details><summary>Limits and details</summary>{_text(details)}</details>"
-    else:
-        title = TITLE
-        body = f"<p>{escape(DESCRIPTION)} Run the notebook to start.</p>"
-        body += _table(_examples())
+        return "".join(_rule(rule) for rule in (page, *page.others) if rule.answers)
+    body = f"<p>{escape(DESCRIPTION)} Run the notebook to start.</p>{_table(_examples())}"
+    return _titled(TITLE, body)
+
+
+def _rule(rule: Draft) -> str:
+    decision = rule.decision
+    body = _table(decision.answered) + _text(decision.first_screen)
+    if details := details_text(decision.view):
+        body += f"<details><summary>Limits and details</summary>{_text(details)}</details>"
+    return _titled(rule.typed.get("name") or decision.title, body)
+
+
+def _titled(title: str, body: str) -> str:
     return f'<div style="{_STYLE}"><h4>{escape(title)}</h4>{body}</div>'
 
 

@@ -3,7 +3,10 @@
 import pytest
 from playwright.sync_api import Locator, expect
 
-from tests.browser.helpers import complaints, notebook
+from lockcourse.checklist import load
+from lockcourse.checklist.draft import Draft
+from tests.browser.helpers import choose_stack, complaints, notebook
+from tests.lockcourse.checklist.test_several_rules import two_rules
 
 pytestmark = pytest.mark.browser
 CELLS = (
@@ -32,7 +35,7 @@ def test_answers_are_synchronized_in_both_directions(open_notebook, tmp_path):
     opened.page.keyboard.press("Enter")
     while (choices := shown.locator(".choices button")).count():
         choices.first.press("Space")
-    shown.get_by_role("button", name="Continue").press("Enter")
+    choose_stack(shown)
     shown.get_by_text("Recommended change").wait_for()
     opened.page.evaluate(RUN_THE_FIRST)
     shown.get_by_role("button", name="Continue with them").press("Enter")
@@ -48,23 +51,38 @@ def test_answers_are_synchronized_in_both_directions(open_notebook, tmp_path):
     assert opened.page_errors == [] and opened.requests_elsewhere() == []
 
 
+def test_a_record_opens_with_every_rule_and_python_saves_them_all(open_notebook, tmp_path):
+    draft = two_rules()
+    markdown, _ = draft.save(tmp_path / "job")
+    save = "print(page.page.record().json)"
+    opened = open_notebook(notebook(tmp_path, CELLS[0], save))
+    shown = opened.page.locator(OUTPUT)
+    shown.locator("[type=file]").set_input_files(markdown)
+    expect(shown.locator(".lock-verdict")).to_have_count(2)
+    opened.screenshot("decide-two-rules")
+    saved = opened.page.evaluate(RUN_THE_SECOND)
+    reopened = Draft()
+    reopened.restore(load(saved))
+    assert reopened.record() == draft.record()
+
+
 def check_that_a_review_folds_fixes_and_setup(shown: Locator) -> None:
     for button in "Start over", "Review a lock":
         shown.get_by_role("button", name=button).press("Enter")
     for label in "Symfony Lock", "at the same time", "Wasted work":
         shown.get_by_label(label).press("Space")
     shown.get_by_role("button", name="Continue").press("Enter")
-    cards = shown.locator(".gaps > li")
+    cards = shown.locator(".causes").first.locator("> details")
 
     def counts() -> list[int]:
         text = " ".join(cards.all_inner_texts())
         phrases = "How to tell:", "Fix:", "delayed retries", "If you use Predis"
         return [text.count(phrase) for phrase in phrases]
 
-    assert counts() == [4, 0, 0, 0]
+    assert counts() == [0, 0, 0, 0]
     third = cards.nth(2)
-    third.get_by_text("How to fix it").press("Enter")
-    assert counts() == [4, 1, 1, 0]
+    third.locator("summary").first.press("Enter")
+    assert counts() == [1, 1, 1, 0]
     expect(third.get_by_text("Make each step safe to repeat")).to_be_visible()
     expect(third.get_by_text("delayed retries")).to_be_visible()
     shown.page.evaluate("dispatchEvent(new Event('beforeprint'))")

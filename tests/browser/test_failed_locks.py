@@ -1,6 +1,7 @@
 """The page's checks for a failed lock, and what it does with a result that did not fit."""
 
 from collections.abc import Callable
+from urllib.parse import urlencode
 
 import pytest
 from playwright.sync_api import Page, expect
@@ -8,18 +9,21 @@ from playwright.sync_api import Page, expect
 from lockcourse.checklist.review.documents import checks
 from lockcourse.checklist.view.strings import strings
 from tests.browser import test_decision_page
-from tests.browser.test_decision_page import OVERSOLD, RECIPES, press
+from tests.browser.helpers import choose_stack
+from tests.browser.test_decision_page import OVERSOLD, RECIPES, answer_with_first_choices, press
+from tests.lockcourse.checklist.test_several_rules import RENEWAL
 
 pytestmark = pytest.mark.browser
 visit = test_decision_page.visit
 Visit = Callable[..., Page]
 STACK = "stack_framework=laravel&stack_database=mysql&stack_redis=yes"
 DEADLOCK = f"recipe=deadlock_found&deadlock_found.work=database&{STACK}"
+HARMLESS = f"{urlencode(RENEWAL)}&name=Import"
 
 
-def test_the_checks_follow_the_likely_causes(visit: Visit) -> None:
+def test_the_checks_follow_the_causes(visit: Visit) -> None:
     page = visit("view=gaps&review=lock:laravel_job,symptom:stuck,cost:waste")
-    steps = page.locator("ol.gaps + h2 + ul > li")
+    steps = page.locator(".causes + h2 + ul > li")
     expect(steps).to_have_text([check.replace("`", "") for check in checks()])
     expect(visit("view=gaps&review=lock:laravel_job").get_by_text("watch the lock")).to_have_count(
         0
@@ -68,3 +72,57 @@ def test_a_rejected_situation_is_no_neighbour(visit: Visit) -> None:
     press(page, "This is not my situation", waits, "This is not my situation")
     expect(page.get_by_role("button", name="Search again")).to_be_visible()
     expect(page.get_by_role("button", name=deadlock)).to_have_count(0)
+
+
+def test_an_answer_does_not_lead_back_to_a_rejected_result(visit: Visit) -> None:
+    page = visit(f"recipe=charged_twice&{STACK}")
+    press(page, "This is not my situation", "A double click")
+    page.reload()
+    press(page, "It charges the customer")
+    expect(page.get_by_role("alert")).to_contain_text("ruled out")
+    press(page, "It is my situation after all")
+    answer_with_first_choices(page)
+    expect(page.locator(".result")).to_contain_text(RECIPES["charged_twice"].symptom)
+
+
+def test_a_failed_lock_gets_its_diagnosis_before_its_design(visit: Visit) -> None:
+    page, situation = visit(), RECIPES["lock_expires_mid_job"].symptom
+    page.get_by_role("textbox").fill(situation)
+    press(page, situation, "Skip the diagnosis")
+    expect(page.locator("h1")).to_contain_text("What would happen then?")
+    press(page, "← Back")
+    for label in "Cache::lock", "Wasted work":
+        page.get_by_label(label).check()
+    press(page, "Continue", situation, "It is a queued job")
+    choose_stack(page)
+    expect(page.locator("h1")).to_have_text("Renew the lock before each step")
+
+
+def review_with_cost(page: Page, cost: str) -> None:
+    press(page, "Find the cause in your lock library")
+    for label in "Cache::lock", cost:
+        page.get_by_label(label).check()
+    press(page, "Continue")
+
+
+def test_a_review_replaces_the_result_that_it_contradicts(visit: Visit) -> None:
+    review_with_cost(page := visit(HARMLESS), "wrong balance")
+    page.locator(".causes summary").first.press("Enter")
+    press(page, "Get a complete design")
+    expect(page.locator("h1")).to_contain_text("What would happen then?")
+    expect(page.locator(".toolbar")).to_contain_text("Import")
+    press(page, "← Back", OVERSOLD.symptom)
+    answer_with_first_choices(page)
+    expect(page.locator(".lock-verdict b")).to_have_text(["A Redis lock is not needed."])
+    assert "Import" not in page.url
+
+
+def test_a_result_stays_if_its_review_agrees_or_is_abandoned(visit: Visit) -> None:
+    review_with_cost(page := visit(HARMLESS), "Wasted work")
+    press(page, RECIPES["lock_expires_mid_job"].symptom)
+    expect(page.locator(".lock-verdict b")).to_have_text(["A Redis lock is the fix."])
+    review_with_cost(page, "wrong balance")
+    page.reload()
+    press(page, "← Back", "← Back")
+    expect(page.locator(".lock-verdict b")).to_have_text(["A Redis lock is the fix."])
+    assert "laravel_lock" in page.url and "cost" not in page.url

@@ -213,7 +213,8 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
             checklist.get_by_label(label).fill(f"{TEAM_FIELDS[key]} ({len(records) + 1})")
         with page.expect_download() as event:
             checklist.get_by_role("button", name="Download decision.json").click()
-        records.append(json.loads(event.value.path().read_text("utf-8")))
+        record = json.loads(event.value.path().read_text("utf-8"))
+        records.append(record.get("also", [record])[-1])  # the latest rule
 
     checklist.scroll_into_view_if_needed()
     symptom = catalogue().recipes["last_item_oversold"].symptom
@@ -222,6 +223,7 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
     answer()
     checklist.get_by_label("Django").check()
     checklist.get_by_label("PostgreSQL").check()
+    checklist.get_by_label("Redis is available").check()
     checklist.get_by_role("button", name="Continue").click()
     download(RULES[0])
     checklist.locator(".second-rule button").first.click()

@@ -16,7 +16,9 @@ ROOT = Path(__file__).parents[2]
 def test_the_version_is_the_packages_and_agrees_with_the_changelog():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     assert locklab.__version__ == project["version"]
-    newest, previous, *_ = re.findall(r"(?m)^## (\S+)", (ROOT / "CHANGELOG.md").read_text("utf-8"))
+    changelog = (ROOT / "CHANGELOG.md").read_text("utf-8")
+    newest = re.search(r"(?m)^## (\S+)", changelog)[1]
+    previous = re.search(r"These steps start from ([\d.]+\d)", changelog)[1]
     assert newest in ("Unreleased", project["version"]), "Follow 'Release' in CONTRIBUTING.md."
     assert Version(project["version"]) > Version(previous), "Raise the version after each release."
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping
 from contextlib import suppress
+from typing import Any
 
 from lockcourse.checklist.dialogue.prompts import DONT_KNOW, Command, Prompts
 from lockcourse.checklist.model import catalogue
@@ -22,7 +23,12 @@ from lockcourse.checklist.view.text import printable, wrapped
 from locklab.engine.model.errors import LabkitError
 
 _FROM_LIBRARY = {"library": "Start from our lock library and what we see instead"}
-_ROW_LOCK = "row_lock"
+_ROW_LOCK, _SKIP = "row_lock", "skip"
+
+#: The answers with which an interview begins. Empty if the user has chosen nothing.
+Opening = dict[str, Any]
+#: The key under which an opening has the answers of the review that led to it.
+REVIEW = "review"
 
 
 def review_lock(
@@ -31,17 +37,21 @@ def review_lock(
     description: str = "",
     cost: str = UNKNOWN,
     rejected: Collection[str] = (),
-) -> dict[str, str]:
+    situation: str = "",
+) -> Opening:
     """Review a lock. Return the answers with which the checklist continues, if it does.
 
     A script gets the six questions and nothing else, unless it asks to start from its library.
     A person is not asked for a `cost` that they have already given, or offered a `rejected` recipe.
+    They can go on with the `situation` that led here, before or after the review.
     """
-    answers = _interview(prompts, interactive, cost if interactive else UNKNOWN)
+    answers = _interview(prompts, interactive, cost if interactive else UNKNOWN, situation)
+    if _SKIP in answers:
+        return {RECIPE: situation}
     if RECIPE in answers:
         return _row_lock(interactive)
     if "lock" in answers:
-        return show_review(prompts, answers, description, interactive, rejected)
+        return show_review(prompts, answers, description, interactive, rejected, situation)
     prompts.say("\n" + documents.review_text(review_view(answers)))
     return {}
 
@@ -52,11 +62,13 @@ def show_review(
     description: str = "",
     interactive: bool = False,
     rejected: Collection[str] = (),
-) -> dict[str, str]:
+    situation: str = "",
+) -> Opening:
     """Show a review's result and its menu. Return what `review_lock` does."""
     view = review_view(answers)
-    prompts.say("\n" + documents.review_text(view))
-    while (choice := _next_action(prompts, view, rejected)) not in ("q", "b"):
+    prompts.say("\n" + (documents.overview_text if interactive else documents.review_text)(view))
+    recipes = view["recipes"] or ([situation] if situation else [])
+    while (choice := _next_action(prompts, view, recipes, rejected, interactive)) not in ("q", "b"):
         if choice == "other" and interactive:
             _open_cause(prompts, view)
         elif choice == "other":
@@ -69,13 +81,14 @@ def show_review(
             framework = lock_of(answers).framework
             # A script relies on the prompts, so it still answers every question.
             start = carried_answers(answers, choice) if interactive else {RECIPE: choice}
-            return start | ({"stack_framework": framework} if framework else {})
+            stack = {"stack_framework": framework} if framework else {}
+            return {**start, **stack, REVIEW: dict(answers)}
     if choice == "q":
         return {}
     again = _interview(prompts, from_library=True)
     if RECIPE in again:
         return _row_lock(interactive)
-    return show_review(prompts, again, description, interactive, rejected)
+    return show_review(prompts, again, description, interactive, rejected, situation)
 
 
 def _row_lock(interactive: bool) -> dict[str, str]:
@@ -84,14 +97,16 @@ def _row_lock(interactive: bool) -> dict[str, str]:
 
 
 def _open_cause(prompts: Prompts, view: View) -> None:
-    causes = {cause["id"]: cause for cause in view["sections"]["other"]}
+    causes = {cause["id"]: cause for cause in documents.causes_of(view)}
     options = {key: documents.cause_line(cause) for key, cause in causes.items()}
     with suppress(Command, EOFError):
         choice = prompts.choose("Which cause do you want to open?", options)
         prompts.say("\n" + documents.finding_text(causes[choice]))
 
 
-def _interview(prompts: Prompts, from_library: bool, cost: str = UNKNOWN) -> dict[str, str]:
+def _interview(
+    prompts: Prompts, from_library: bool, cost: str = UNKNOWN, situation: str = ""
+) -> dict[str, str]:
     """Ask the questions. `s` gives the result early. A row lock gives its recipe's answers."""
     first = opening_questions() if from_library else []
     answers: dict[str, str] = {}
@@ -102,7 +117,7 @@ def _interview(prompts: Prompts, from_library: bool, cost: str = UNKNOWN) -> dic
             return answers
         question = questions[len(answers)]
         try:
-            answer = _ask(prompts, question, answers, known.pop(question.id, UNKNOWN))
+            answer = _ask(prompts, question, answers, known.pop(question.id, UNKNOWN), situation)
         except Command as command:
             if str(command) == "s":
                 return answers
@@ -112,18 +127,23 @@ def _interview(prompts: Prompts, from_library: bool, cost: str = UNKNOWN) -> dic
         else:
             if answer == _ROW_LOCK:
                 return dict(opening().row_lock)
+            if answer == _SKIP:
+                return {_SKIP: situation}
             if answer in _FROM_LIBRARY:
                 return _interview(prompts, from_library=True)
             answers[question.id] = answer
 
 
-def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str], cost: str) -> str:
+def _ask(
+    prompts: Prompts, question: Question, answers: Mapping[str, str], cost: str, situation: str
+) -> str:
     if cost != UNKNOWN:
         prompts.say("\n" + wrapped(f"{opening().texts['known_cost']} {question.choices[cost]}."))
         return cost
     if question.id in opening().questions:
-        way_out = {} if answers else {_ROW_LOCK: opening().texts[_ROW_LOCK]}
-        return prompts.choose(question.question, question.choices | way_out)
+        keys = [_ROW_LOCK, _SKIP] if situation else [_ROW_LOCK]
+        ways_out = {} if answers else {key: opening().texts[key] for key in keys}
+        return prompts.choose(question.question, question.choices | ways_out)
     why = lock_of(answers).settles.get(question.id, {}).get("why", "")
     options = question.choices | DONT_KNOW | ({} if answers else _FROM_LIBRARY)
     default = settled(answers).get(question.id, UNKNOWN)
@@ -132,16 +152,19 @@ def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str], cost:
     return prompts.choose(f"{question.question}\n{why}", options, default=default)
 
 
-def _next_action(prompts: Prompts, view: View, rejected: Collection[str]) -> str:
+def _next_action(
+    prompts: Prompts, view: View, recipes: list[str], rejected: Collection[str], interactive: bool
+) -> str:
     texts = opening().texts
     options = {"q": "Finish", "s": "Save the review", "copy": strings()["brief"]["label"]}
-    other = {"other": "Show the other causes"} if "other" in view["sections"] else {}
+    label = "Open a cause, with its fix" if interactive else "Show the other causes"
+    other = {"other": label} if "other" in view["sections"] else {}
     if "likely" in view["sections"]:
         options |= other
     # Options that a script may choose by number come first, so that their numbers stay the same.
     last = {key for cost in opening().costs.values() for key in cost.more_recipes}
     of_causes = [one["recipe"] for one in view["sections"].get("likely", []) if one["recipe"]]
-    keys = sorted([*view["recipes"], *of_causes, NO_RECIPE], key=lambda key: key in last)
+    keys = sorted([*recipes, *of_causes, NO_RECIPE], key=lambda key: key in last)
     keys = [key for key in keys if key not in rejected]
     for key in keys:
         options[key] = texts["another"] if key == NO_RECIPE else catalogue().recipes[key].symptom

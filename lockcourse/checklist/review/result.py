@@ -77,10 +77,34 @@ def known_cost(answers: Answers) -> str:
     return UNKNOWN
 
 
+def _invariant(answers: Mapping[str, str]) -> str:
+    return {**settled(answers), **answers}.get("invariant", UNKNOWN)
+
+
+def contradicts_review(answers: Answers, review: Mapping[str, str]) -> bool:
+    """Whether a rule's answers and the review of its lock name different costs of an overlap."""
+    invariants = {opening().costs[known_cost(answers)].invariant, _invariant(review)}
+    return len(invariants - {UNKNOWN}) == 2
+
+
+def overrules_result(review: Mapping[str, str], answers: Answers, lock: Mapping[str, str]) -> bool:
+    """Whether a review withdraws the result for these answers, whose verdict is `lock`."""
+    verdicts = lock["verdict"], review_view(review)["lock"]["verdict"]
+    return contradicts_review(answers, review) or verdicts == ("fix", "not_enough")
+
+
+def needs_diagnosis(answers: Answers, review: Mapping[str, str]) -> bool:
+    """Whether the reader has just arrived at a failed lock's situation, without a review."""
+    case = case_of(answers)
+    if review or not case.recipe or any(map(is_about_a_lock, case.redirected_from)):
+        return False
+    has_begun = any(question.fact.id in answers for question in case.recipe.questions)
+    return is_about_a_lock(case.recipe.id) and not has_begun
+
+
 def carried_answers(answers: Mapping[str, str], recipe: str) -> dict[str, str]:
     """The answers with which a recipe continues a review, so that it need not ask for the cost."""
-    is_harmless = {**settled(answers), **answers}.get("invariant") == "efficiency"
-    known = opening().harmless if is_harmless else {}
+    known = opening().harmless if _invariant(answers) == "efficiency" else {}
     return {RECIPE: recipe} | {key: known[key] for key in known if key.startswith(f"{recipe}.")}
 
 

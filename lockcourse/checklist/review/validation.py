@@ -24,6 +24,17 @@ def validate(answers: Mapping[str, object]) -> None:
         raise AnswerError(problems, answers)
 
 
+def is_review(answers: object) -> bool:
+    """Whether a value from a file is a set of valid answers."""
+    if not isinstance(answers, dict):
+        return False
+    try:
+        validate(answers)
+    except AnswerError:
+        return False
+    return True
+
+
 def check_review(record: Mapping[str, Any]) -> None:
     """Raise a `LabkitError` if a saved review is damaged, or comes from a newer release."""
     advice = "Update Lock Lab, or restore the file from version control."

@@ -1,5 +1,7 @@
 """The JSON record, its history of earlier advice, and the link to the page."""
 
+import json
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import urlencode
@@ -13,24 +15,41 @@ FORMAT = "lock lab decision"
 #: The free-text fields that end a Markdown record, and all of them.
 CLOSING_FIELDS = ("next_step", "owner", "chosen", "because", "decided_by", "date", "link")
 FREE_TEXT_FIELDS = ("name", "invariant", "writers", *CLOSING_FIELDS)
-FIELDS = ("format", "model", *FREE_TEXT_FIELDS, "answers", "result", "unused", "history")
+FIELDS = ("format", "model", *FREE_TEXT_FIELDS, "answers", "result", "review", "unused", "history")
+#: The line from which a Markdown file is reopened, even if it is quoted or cut off.
+COMMENT = re.compile(r"^[> ]*<!-- lock-lab (.*?)(?:-->|$)", re.M)
 #: Earlier records, whole and oldest first.
 History = Sequence[Mapping[str, Any]]
 
 
 def document(
-    result: View, answers: Answers, typed: Answers, unused: Answers, history: History
+    result: View,
+    answers: Answers,
+    typed: Answers,
+    review: Answers,
+    unused: Answers,
+    history: History,
 ) -> View:
-    """The JSON record. `result` is the field of that name in the view."""
+    """One rule's JSON record. `result` is the field of that name in the view."""
     data: View = {"format": FORMAT, "model": MODEL_VERSION}
     data |= {key: typed[key] for key in FREE_TEXT_FIELDS if typed.get(key)}
     data["answers"] = dict(answers)
     data["result"] = result | {"rule": stored_rule(answers, history) or result["rule"]}
+    if review:
+        data["review"] = dict(review)
     if unused:
         data["unused"] = dict(unused)
     if history:
         data["history"] = list(history)
     return data
+
+
+def comment(record: View) -> str:
+    """The record as a line of Markdown. Without angle brackets, no text can end the comment."""
+    result = {key: value for key, value in record["result"].items() if key != "answers_used"}
+    source = json.dumps(record | {"result": result}, separators=(",", ":"))
+    escaped = source.replace("<", r"\u003c").replace(">", r"\u003e")
+    return f"<!-- lock-lab {escaped} -->\n"
 
 
 def stored_result(record: Mapping[str, Any]) -> View:

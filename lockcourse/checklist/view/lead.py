@@ -1,4 +1,4 @@
-"""The first screen of a result: the change, its code, the verdict on a Redis lock and the steps."""
+"""The first screen of a result: the change, the verdict on a Redis lock, the code and steps."""
 
 import re
 from typing import Any, Literal
@@ -126,17 +126,20 @@ def key_lines(part: View, framework: str) -> list[View]:
 def complete_blocks(part: View) -> list[View]:
     """A listing's complete code, with one block for each place that the reader pastes into."""
     fields = "imports", "source", "classes", "addition_imports", "addition", "addition_classes"
-    return [block for field in fields for block in _blocks(part, field)]
+    return [block for field in fields for block in _blocks(part, field)] + part.get("files", [])
 
 
 def _blocks(part: View, field: str) -> list[View]:
     """One field of the code. Each class in it is a file, and so a block of its own."""
-    language, labels = strings()["code_labels"][part["language"]], strings()["blocks"]
-    blocks = []
-    for source in filter(None, re.split(r"\n(?=<\?php)", part["code"][field])):
-        label = labels.get(field, language["label"])
-        if match := re.search(r"^namespace (\S+);.*?^(?:final )?class (\w+)", source, re.M | re.S):
-            kind = "entity" if match[1].endswith("Entity") else "class"
-            label = labels[kind].format(name=f"{match[1]}\\{match[2]}")
-        blocks.append(language | {"label": label, "source": source.rstrip(), "copy": source})
-    return blocks
+    sources = filter(None, re.split(r"\n(?=<\?php)", part["code"][field]))
+    return [code_block(source, part["language"], field) for source in sources]
+
+
+def code_block(source: str, language: str, field: str = "") -> View:
+    """The source with its heading: the name of its class, or else what `field` holds."""
+    block, labels = strings()["code_labels"][language], strings()["blocks"]
+    label = labels.get(field, block["label"])
+    if match := re.search(r"^namespace (\S+);.*?^(?:final )?class (\w+)", source, re.M | re.S):
+        kind = "entity" if match[1].endswith("Entity") else "class"
+        label = labels[kind].format(name=f"{match[1]}\\{match[2]}")
+    return {**block, "label": label, "source": source.rstrip(), "copy": source}

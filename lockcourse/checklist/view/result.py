@@ -127,7 +127,7 @@ def _pull_request(diff: Diff, facts: Answers) -> View:
     return {
         "id": diff.change.id,
         "diff": diff.change.diff,
-        "verify": f"{diff.change.verify} {strings()['own_request']}",
+        "verify": f"{strings()['example_check']} {diff.change.verify}",
         "command": diff.change.command(facts["stack_database"]),
     }
 
@@ -196,11 +196,13 @@ def _add_lock_step(result: Recommendation, shown: Shown, view: View) -> None:
 
 
 def with_shared_steps(part: View, facts: Answers) -> View:
-    """A pattern that is shown alone, with the steps that a result would add to it."""
-    steps = [*part["steps"], *(step.text for step in shared_steps(facts, [listing_code(part)]))]
+    """A pattern that is shown alone, with the steps and files that a result would add to it."""
+    shared = shared_steps(facts, [listing_code(part)])
+    steps = [*part["steps"], *(step.text for step in shared)]
+    files = [block for step in shared for block in step.files]
     if _lock_step_place(facts, [part]):
         steps.append(strings()["laravel_locks"]["text"])
-    return with_php_names(part | {"steps": steps}, [part])
+    return with_php_names(part | {"steps": steps, "files": files}, [part])
 
 
 def with_php_names(view: View, parts: list[View]) -> View:

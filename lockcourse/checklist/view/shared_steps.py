@@ -10,6 +10,7 @@ the file's entries that applies to any of its code:
 `when` can test any fact, and `framework`, `database`, `recipe`, `variant` and `code`. That is a
 pattern's folder, "pull_requests/ID", "snippet", or "none" for advice without code.
 `folded_by` moves the step to the details if a comment on the first screen says all of it.
+`file` names a PHP class in `steps/` that the step needs, which joins the complete code.
 `laravel.text` replaces `text` for Laravel, and likewise for the other fields.
 """
 
@@ -24,7 +25,9 @@ from lockcourse.checklist.code.texts import Conditional, Facts
 from lockcourse.checklist.model.loading import read
 from lockcourse.checklist.model.schema import Snippet
 from lockcourse.checklist.pull_requests import Diff
-from lockcourse.checklist.view.lead import Shown, View, listings
+from lockcourse.checklist.view.lead import Shown, View, code_block, listings
+
+STEPS = Path(__file__).with_name("steps")
 
 
 @dataclass(frozen=True)
@@ -36,6 +39,8 @@ class SharedStep(Conditional):
     in_caption: bool = False
     #: Further steps for the same code, which `folded_by` does not fold.
     also: Sequence[str] = ()
+    #: The block of code for its `file`, if it has one.
+    files: Sequence[View] = ()
 
 
 class ShownCode(NamedTuple):
@@ -46,13 +51,17 @@ class ShownCode(NamedTuple):
 
 @cache
 def topics() -> dict[str, list[SharedStep]]:
-    files = sorted(Path(__file__).with_name("steps").glob("*.toml"))
+    files = sorted(STEPS.glob("*.toml"))
     return {file.stem: list(_steps(read(file)["steps"])) for file in files}
 
 
 def _steps(entries: list[dict[str, Any]]) -> Iterator[SharedStep]:
     for entry in entries:
-        step = SharedStep(**{key: value for key, value in entry.items() if key != "laravel"})
+        fields = {key: value for key, value in entry.items() if key not in ("laravel", "file")}
+        if "file" in entry:
+            file = STEPS / entry["file"]
+            fields["files"] = [code_block(file.read_text("utf-8"), "php") | {"name": file.stem}]
+        step = SharedStep(**fields)
         if "laravel" in entry:
             yield replace(step, when={**step.when, "framework": ["laravel"]}, **entry["laravel"])
         yield step
@@ -84,12 +93,14 @@ def shared_steps(facts: Facts, shown: list[ShownCode]) -> list[SharedStep]:
 
 
 def _with_further_steps(step: SharedStep) -> list[SharedStep]:
-    return [step, *(replace(step, text=text, folded_by="") for text in step.also)]
+    return [step, *(replace(step, text=text, folded_by="", files=()) for text in step.also)]
 
 
 def add_shared_steps(facts: Facts, shown: Shown, view: View) -> None:
     lead = view["lead"]
-    for step in shared_steps(facts, _result_code(shown, view)):
+    steps = shared_steps(facts, _result_code(shown, view))
+    view["files"] = [block for step in steps for block in step.files]
+    for step in steps:
         if step.in_caption:
             lead["caption"] = f"{lead['caption']} {step.text}".strip()
             continue

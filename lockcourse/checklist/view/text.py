@@ -42,10 +42,11 @@ def first_screen_text(view: View) -> str:
         _list("assumptions", [one["text"] for one in view["assumptions"]]),
     ]
     code = [*map(_code_block, lead["code"]), wrapped(lead["caption"], indent="")]
-    advice = [lock_text(lead["lock"]), _lines(*conditions)]
+    advice = [_lines(*conditions)]
     blocks = [
         _lines(*heading, _field("open_questions", *open_question_texts(view))),
         wrapped(f"{lead['cause']} {lead['summary']}".strip(), indent=""),
+        lock_text(lead["lock"]),
         _numbered(lead["outline"]),
         lead["idea"] and _code_block({"label": strings()["idea"], "source": lead["idea"]}),
         *(advice + code if lead["outline"] else code + advice),
@@ -83,9 +84,9 @@ def pattern_text(part: View) -> str:
     return _lines(
         part["name"],
         wrapped(part["summary"]),
+        f"\n{lock_text(part['lock'])}",
         _numbered(part["outline"]),
         *(f"\n{_code_block(block)}\n" for block in part["key_lines"]),
-        lock_text(part["lock"]),
         *_behaviour(part),
         *(_field(key, *part[key]) for key in ("steps", "guarantees", "limits", "notes")),
         _verification(part),
@@ -98,7 +99,8 @@ def complete_code_text(view: View) -> str:
     if change := view["pull_request"]:
         return f"{view['lead']['title']}\n\n{change['diff']}"
     snippets = view["lead"]["code"] if view["lead"]["is_snippet"] else []
-    return _lines(*map(_code_block, snippets), *map(code_text, listings(view)))
+    files = map(_file_text, view["files"])
+    return _lines(*map(_code_block, snippets), *map(code_text, listings(view)), *files)
 
 
 def code_text(part: View) -> str:
@@ -107,8 +109,12 @@ def code_text(part: View) -> str:
     heading = f"{part['name']} ({strings()['code_labels'][part['language']]['label']})"
     usage = wrapped(f"{part['transaction']} {part['caveat']}".strip())
     blocks = [heading, usage, code["migration"] or code["schema"]]
-    blocks += [f"{one['label']}:\n\n{one['source']}" for one in complete_blocks(part)]
+    blocks += map(_file_text, complete_blocks(part))
     return "\n\n".join(block.rstrip() for block in blocks if block) + "\n"
+
+
+def _file_text(block: View) -> str:
+    return f"{block['label']}:\n\n{block['source']}\n"
 
 
 def _code_block(block: View) -> str:

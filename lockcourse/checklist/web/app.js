@@ -1,13 +1,14 @@
 // Holds the state, and chooses and draws the screen.
 import { caseOf } from "./logic/case.js";
 import { NO_RECIPE, RECIPE, data, isEmpty, isStack, own, pick } from "./logic/data.js";
-import { emptyState, toFragment } from "./logic/links.js";
-import { checkAnswers, isCurrent, migrate } from "./logic/migration.js";
+import { emptyRule, emptyState, toFragment } from "./logic/links.js";
+import { checkAnswers, isCurrent, migrate, usableAnswers } from "./logic/migration.js";
+import { contradictsReview, needsDiagnosis, validReview } from "./logic/review.js";
 import { completed, nextQuestions } from "./logic/selection.js";
 import { resumed } from "./resume.js";
 import { catalogueScreen, patternScreen } from "./screens/catalogue.js";
-import { errataNote, h, linkButton, linkLibraryNotes } from "./screens/elements.js";
-import { isStarted, operationName } from "./screens/job.js";
+import { h, linkButton, linkLibraryNotes } from "./screens/elements.js";
+import { isStarted, ruleName } from "./screens/job.js";
 import { questionScreen, stackSwitches } from "./screens/question.js";
 import { resultScreen } from "./screens/result.js";
 import { gapsScreen, reviewScreen, sixQuestionsScreen } from "./screens/review.js";
@@ -15,23 +16,26 @@ import { neighboursScreen, neighboursView, situationsScreen, viewAfter } from ".
 import { startScreen } from "./screens/start.js";
 import { rememberDraft, rememberStack, rememberedStack } from "./storage.js";
 
-// An operation's `description` is the user's search text, which no link or record includes.
-const operationOf = ({ answers, typed, history = [], description }) => ({ answers, typed, history, ...(description && { description }) });
-
 // A situation such as SQLite's "database is locked" names part of the stack, and the user's usual stack must not override that.
 function withoutStatedStack(answers) {
   const { stated } = caseOf(answers);
   return pick(answers, (key) => !(isStack(key) && key in stated));
 }
 
+// The user has left the review without choosing a situation, or has since named another cost. So their answers stand.
+function withoutContradictedCost(rule) {
+  if (!contradictsReview(usableAnswers(rule.answers), validReview(rule.review))) return rule;
+  return { ...rule, review: pick(rule.review, (key) => !["cost", "invariant"].includes(key)) };
+}
+
 export class App {
   openGroups = new Set();
   #earlier = [];
 
-  // `save(state, isNewScreen)` stores the state. `chapters` is a URL template, and `errata` a URL; both are empty if unknown.
+  // `save(state, isNewScreen)` stores the state. `chapters` and `manual` are URL templates, which are empty if unknown.
   // `address` is the page's URL, if others can open it.
-  constructor(root, { save, chapters, errata, address = "" }) {
-    Object.assign(this, { root, save, chapters, errata, address });
+  constructor(root, { save, chapters, manual, address = "" }) {
+    Object.assign(this, { root, save, chapters, manual, address });
     root.classList.add("lock-lab-decision");
     addEventListener("beforeprint", () => this.#unfoldForPrinting());
   }
@@ -43,16 +47,25 @@ export class App {
     if (error) this.root.lastChild.prepend(h("p.notice", { role: "alert" }, error));
   }
 
+  // The rule that the screen is about.
+  get rule() {
+    return this.state.rules[this.state.current];
+  }
+
+  get others() {
+    return this.state.rules.toSpliced(this.state.current, 1);
+  }
+
   // Moves to another screen, or redraws this one if a control is named to keep the focus.
   go(changes, control = "") {
     if (!control) this.#earlier.push(this.state);
-    if (this.state.description) this.save(this.state, false); // so that the browser's Back button restores it
+    if (this.rule.description) this.save(this.state, false); // so that the browser's Back button restores it
     this.#move({ ...this.state, ask: "", ...changes }, control);
   }
 
-  // Changes the state without redrawing.
-  amend(changes) {
-    this.state = { ...this.state, ...changes };
+  // Changes fields of the current rule without redrawing.
+  amend(fields) {
+    this.state = this.#withRule(fields);
     this.#save(false);
   }
 
@@ -61,35 +74,47 @@ export class App {
     return { ...rememberedStack(), ...this.answers };
   }
 
-  answer(values, changes = {}, control = "") {
+  answer(values, view = "") {
     const remembered = pick(rememberedStack(), (key) => !(key in this.answers));
     // The choice of no recipe tells this link from an older one, in which a stack means that the interview is finished.
     const defaults = isEmpty(remembered) ? {} : { ...remembered, [RECIPE]: NO_RECIPE };
-    this.go({ answers: withoutStatedStack({ ...defaults, ...this.state.answers, ...values }), view: "", ...changes }, control);
+    this.#setAnswers(withoutStatedStack({ ...defaults, ...this.rule.answers, ...values }), view);
   }
 
   // Only a stack that the user chooses is remembered, never one from a link or a record.
-  chooseStack(values, changes = {}, control = "") {
+  chooseStack(values, view = "", control = "") {
     rememberStack(values);
-    this.go({ answers: { ...this.state.answers, ...values }, view: "", ...changes }, control);
+    this.#setAnswers({ ...this.rule.answers, ...values }, view, control);
   }
 
-  // Replaces all answers except the stack. Without `values`, it leads to the start screen.
-  begin(values = {}, changes = {}) {
-    this.go({ view: "", ...changes, answers: withoutStatedStack({ ...pick(this.withStack, isStack), ...values }) });
+  // The stack goes into the address, so that a colleague who opens it sees the same code.
+  showPattern(id) {
+    this.#setAnswers(withoutStatedStack({ ...pick(this.withStack, isStack), ...this.rule.answers }), id);
   }
 
-  get canAddOperation() {
-    return this.state.others.length + 1 < data.limits.operations;
+  // Replaces the current rule with one that has these answers and `fields`. Without `values`, it leads to the start screen.
+  // The search goes on, so its text and its rejected situations stay.
+  begin(values = {}, fields = {}, view = "") {
+    const { description, rejected } = this.rule;
+    const kept = isStarted(this.rule) ? { description, rejected } : this.rule;
+    this.#enter(this.state.current, values, { ...kept, ...fields }, view);
   }
 
-  addOperation(values = {}, changes = {}) {
-    this.begin(values, { ...emptyState(), ...changes, others: [...this.state.others, operationOf(this.state)] });
+  get canAddRule() {
+    return this.state.rules.length < data.limits.rules;
   }
 
-  switchTo(other) {
-    const others = this.state.others.map((one) => (one === other ? operationOf(this.state) : one));
-    this.go(resumed({ description: "", ...operationOf(other), view: "", others }));
+  addRule(values = {}, fields = {}) {
+    this.#enter(this.state.rules.length, values, fields);
+  }
+
+  switchTo(rule, rules = this.state.rules) {
+    this.go(resumed({ rules, current: rules.indexOf(rule), view: "" }));
+  }
+
+  removeRule(rule) {
+    const rules = this.state.rules.filter((one) => one !== rule);
+    this.switchTo(rule === this.rule ? rules.at(-1) : this.rule, rules);
   }
 
   // The target is a heading, or the summary of a fold, which it opens.
@@ -98,6 +123,22 @@ export class App {
     target.closest("details")?.setAttribute("open", "");
     target.scrollIntoView();
     target.focus();
+  }
+
+  #withRule(fields) {
+    return { ...this.state, rules: this.state.rules.with(this.state.current, { ...this.rule, ...fields }) };
+  }
+
+  #setAnswers(answers, view, control = "") {
+    this.go({ rules: this.#withRule({ answers }).rules, view }, control);
+  }
+
+  // Puts a new rule at this index, with the current rule's stack.
+  #enter(current, values, fields, view = "") {
+    const rule = { ...emptyRule(), ...fields, answers: withoutStatedStack({ ...pick(this.withStack, isStack), ...values }) };
+    rule.rejected = rule.rejected.filter((id) => id !== values[RECIPE]);
+    const rules = this.state.rules.toSpliced(current, 1, rule);
+    this.go({ rules, current, view: needsDiagnosis(rule.answers, rule.review) ? "review" : view });
   }
 
   #unfoldForPrinting() {
@@ -114,13 +155,13 @@ export class App {
 
   // The start screen offers these answers again, after "Start over" or when a notebook cell is run again.
   #keepDraft() {
-    const { answers, typed, history, others, view } = this.state;
-    if ([this.state, ...others].some(isStarted)) rememberDraft(toFragment({ answers, typed, history, others, view: view === "result" ? view : "" }));
+    const { rules, current, view } = this.state;
+    if (rules.some(isStarted)) rememberDraft(toFragment({ rules, current, view: view === "result" ? view : "" }));
   }
 
   #move(state, control = "") {
     this.#keepDraft(); // A state from a link, a record or Python has not been saved yet.
-    this.#draw(state);
+    this.#draw(["", "result"].includes(state.view) ? { ...state, rules: state.rules.map(withoutContradictedCost) } : state);
     this.#save(!control);
     if (!control) this.root.firstChild.scrollIntoView({ block: "nearest" });
     this.root.querySelector(control ? `[name=${control}]` : "h1")?.focus({ preventScroll: true });
@@ -132,19 +173,18 @@ export class App {
     if (state.ask) return { ...state, ask: "" };
     if (!["", "result", "situations"].includes(state.view)) return { ...state, view: ["gaps", "six"].includes(state.view) ? "review" : "" };
     const last = Object.keys(this.valid).findLast(isCurrent);
-    const answers = pick(state.answers, (key) => key !== last && !(isStack(key) && isStack(last)));
-    return last && { ...state, answers, view: "" };
+    const answers = pick(this.rule.answers, (key) => key !== last && !(isStack(key) && isStack(last)));
+    return last && { ...this.#withRule({ answers }), view: "" };
   }
 
   #draw(state) {
-    const { valid, unused } = checkAnswers(state.answers);
+    const { valid, unused } = checkAnswers(state.rules[state.current].answers);
     const answers = migrate(valid);
     Object.assign(this, { state, valid, answers });
     this.facts = completed(own(data.content, state.view) ? this.withStack : answers);
     const screen = this.#screen();
     const ignored = `These answers are not valid, so they are kept but not used: ${Object.keys(unused).join(", ")}.`;
-    const errata = [startScreen, resultScreen, patternScreen].includes(screen) && errataNote(this);
-    this.root.replaceChildren(this.#toolbar(screen), h("div", !isEmpty(unused) && h("p.notice", ignored), screen(this), errata));
+    this.root.replaceChildren(this.#toolbar(screen), h("div", !isEmpty(unused) && h("p.notice", ignored), screen(this)));
     linkLibraryNotes(this);
   }
 
@@ -165,13 +205,13 @@ export class App {
   }
 
   #toolbar(screen) {
-    const { typed, others } = this.state;
     const back = () => this.#move(this.#earlier.pop() ?? this.#previous());
-    const switchTo = (other) => linkButton(`Switch to ${operationName(other)}`, () => this.switchTo(other));
+    const switchTo = (other) => linkButton(`Switch to ${ruleName(other)}`, () => this.switchTo(other));
     return h("div.toolbar",
       screen !== startScreen && (this.#earlier.length > 0 || this.#previous()) && linkButton("← Back", back),
-      h("b", typed.name),
-      others.map(switchTo),
+      h("b", this.rule.typed.name),
+      this.others.map(switchTo),
+      this.others.length > 0 && linkButton("Remove this rule", () => this.removeRule(this.rule)),
       [resultScreen, patternScreen].includes(screen) && stackSwitches(this),
       screen === resultScreen && [
         linkButton("Answers", () => this.jumpTo(".answers > summary")),

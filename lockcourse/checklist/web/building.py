@@ -13,17 +13,17 @@ _IMPORT = re.compile(r'^import .* from "(.+)";\n', re.M)
 _EXPORT = re.compile(r"^export (?!default)", re.M)
 
 
-def page(errata: str = "") -> str:
-    """The complete HTML document. `errata` is the URL of that page of the manual, if it has one."""
+def page(manual: str = "") -> str:
+    """The complete HTML document. The URL `manual`, if there is one, has a `{page}` field."""
     template = Template(file("page.html"))
-    return template.substitute(title=TITLE, content=content(errata=errata), scripts=scripts())
+    return template.substitute(title=TITLE, content=content(manual=manual), scripts=scripts())
 
 
-def content(chapters: str = "", errata: str = "") -> str:
+def content(chapters: str = "", manual: str = "") -> str:
     """The styles and root element. The URL `chapters` has a `{chapter}` field."""
     return (
         f"<style>\n{file('page.css')}</style>\n"
-        f'<div id="page" data-chapters="{escape(chapters)}" data-errata="{escape(errata)}">'
+        f'<div id="page" data-chapters="{escape(chapters)}" data-manual="{escape(manual)}">'
         "<noscript><p>"
         "This page needs JavaScript. You can also run <code>locklab decide</code> in a terminal."
         "</p></noscript></div>"

@@ -22,9 +22,15 @@ from lockcourse.checklist.model import MODEL_VERSION, catalogue
 from lockcourse.checklist.neighbours import neighbours
 from lockcourse.checklist.pull_requests import PullRequest, pull_requests
 from lockcourse.checklist.review.result import review_data
-from lockcourse.checklist.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH, REPAIRS
+from lockcourse.checklist.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH, MAX_RULES, REPAIRS
 from lockcourse.checklist.search import search_data
-from lockcourse.checklist.view.document import CLOSING_FIELDS, FIELDS, FORMAT, FREE_TEXT_FIELDS
+from lockcourse.checklist.view.document import (
+    CLOSING_FIELDS,
+    COMMENT,
+    FIELDS,
+    FORMAT,
+    FREE_TEXT_FIELDS,
+)
 from lockcourse.checklist.view.idea import idea
 from lockcourse.checklist.view.shared_steps import topics
 from lockcourse.checklist.view.strings import strings
@@ -32,8 +38,6 @@ from lockcourse.checklist.web.columns import to_columns
 from lockcourse.checklist.web.stored_data import stored
 from lockcourse.checklist.web.stories import stories
 from lockcourse.ttl.calculation import CLOCK_ERROR
-
-MAX_OPERATIONS = 100  #: of one job, which a link holds together
 
 #: Numbers each distinct paragraph of code.
 CodeBlocks = dict[str, int]
@@ -82,12 +86,13 @@ def data() -> dict[str, Any]:
             "closing": CLOSING_FIELDS,
             "fields": FIELDS,
             "repairs": REPAIRS.pattern,
+            "comment": COMMENT.pattern,
         },
         "limits": {
             "bytes": MAX_BYTES,
             "answers": MAX_ANSWERS,
             "depth": MAX_DEPTH,
-            "operations": MAX_OPERATIONS,
+            "rules": MAX_RULES,
         },
         "translation": translation_table(),
         "vocabulary": vocabulary() | {"ordered": LOWER_UPPER_PAIRS},

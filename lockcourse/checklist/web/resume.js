@@ -1,7 +1,9 @@
 // Answers that ended on a result when they were saved still open on it, and any newer question is listed as open.
+// A link that only names a failed lock's situation opens on the review.
 import { RECIPE, data, isStack } from "./logic/data.js";
 import { checkAnswers, migrate } from "./logic/migration.js";
 import { recommend } from "./logic/recommendation.js";
+import { needsDiagnosis } from "./logic/review.js";
 import { nextQuestions } from "./logic/selection.js";
 
 // Questions that a recipe has gained, or asks on more paths, since it was first released.
@@ -16,8 +18,11 @@ const ADDED_QUESTIONS = new Set([
 ]);
 
 export function resumed(state) {
-  const showsResult = !state.view && wasFinished(checkAnswers(state.answers ?? {}).valid);
-  return showsResult ? { ...state, view: "result" } : state;
+  if (state.view) return state;
+  const { answers, review } = state.rules[state.current];
+  const { valid } = checkAnswers(answers);
+  if (needsDiagnosis(valid, review)) return { ...state, view: "review" };
+  return wasFinished(valid) ? { ...state, view: "result" } : state;
 }
 
 function wasFinished(answers) {

@@ -1,31 +1,37 @@
 // The entry point of the notebook widget, which shares its state with Python.
 import { App } from "./app.js";
-import { equal, loadData } from "./logic/data.js";
+import { equal, loadData, pick } from "./logic/data.js";
+import { emptyRule } from "./logic/links.js";
 import { resumed } from "./resume.js";
 import { h } from "./screens/elements.js";
 import { isDraftUnstored } from "./storage.js";
 
-const SHARED = ["answers", "typed", "history", "others"];
+const SHARED = ["answers", "typed", "history", "review"];
 const UNSTORED = "This browser does not let the checklist save anything, so download your record before you run this cell again.";
+
+// Python has the fields of the rule on the screen, and a list of the other rules.
+const sharedFields = (rule) => pick(rule, (key) => SHARED.includes(key));
+const forPython = ({ rule, others }) => ({ ...sharedFields(rule), others: others.map(sharedFields) });
 
 async function render({ model, el }) {
   await loadData(model.get("data").packed);
   const [warning, root] = [h("p", { role: "status" }), h("div")];
   el.append(warning, root);
   let saving = false;
-  const save = (state) => {
+  const save = () => {
     saving = true;
-    for (const key of SHARED) model.set(key, state[key]);
+    for (const [key, value] of Object.entries(forPython(app))) model.set(key, value);
     model.save_changes();
     saving = false;
     if (isDraftUnstored()) warning.textContent ||= UNSTORED;
   };
-  const app = new App(root, { save, chapters: "./{chapter}.ipynb", errata: model.get("data").errata });
+  const app = new App(root, { save, chapters: "./{chapter}.ipynb", manual: model.get("data").manual });
   const update = () => {
-    if (saving || SHARED.every((key) => equal(model.get(key), app.state?.[key]))) return;
-    app.open(resumed(Object.fromEntries(SHARED.map((key) => [key, model.get(key)]))));
+    const shared = Object.fromEntries([...SHARED, "others"].map((key) => [key, model.get(key)]));
+    if (saving || (app.state && equal(shared, forPython(app)))) return;
+    const rules = [shared, ...shared.others].map((rule) => ({ ...emptyRule(), ...sharedFields(rule) }));
+    app.open(resumed({ rules, current: 0 }));
   };
-  el.dataset.lmSuppressShortcuts = "true"; // or JupyterLab treats keys as notebook commands
   update();
   model.on("change", update);
   return () => model.off("change", update);

@@ -29,7 +29,9 @@ from lockcourse.checklist.review.gaps import (
 from lockcourse.checklist.review.result import (
     carried_answers,
     known_cost,
+    needs_diagnosis,
     opening_questions,
+    overrules_result,
     review_record,
     review_view,
 )
@@ -44,6 +46,7 @@ from lockcourse.checklist.web.data import packed
 from locklab.locks.metrics import LockMetrics
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
 from tests.lockcourse.checklist.test_search import QUERIES, UNRELATED
+from tests.lockcourse.checklist.test_several_rules import two_rules
 
 pytestmark = [pytest.mark.needs("node"), pytest.mark.slow]
 SAVED = Path(__file__).with_name("saved")
@@ -99,12 +102,13 @@ def assert_same_advice(inputs):
     typed |= {"writers": "<i>cron</i>", "next_step": "Add *it*", "owner": "@ops"}
     javascript = f"""(given) => {{
         const answers = migrate(given), view = resultView(given);
+        const fragment = ruleFragment({{answers: given}});
         return [
             answers,
             nextQuestions(answers),
             view,
             view.assumptions.map((one) => ({{...answers, ...denial(answers, one.fact)}})),
-            pullRequest(view, {json.dumps(typed)}, "decide.html#" + toFragment({{answers: given}})),
+            pullRequest(view, {json.dumps(typed)}, "decide.html#" + fragment),
             brief({json.dumps(typed["name"])}, [plan(view, {{}}, answers)]),
         ];
     }}"""
@@ -173,7 +177,10 @@ def test_rules_that_cannot_be_nested(stack):
 
 def test_invalid_answers_are_ignored_but_survive_in_the_link():
     assert_same(
-        "(answers) => [checkAnswers(answers).valid, fromFragment(toFragment({answers})).answers]",
+        """(answers) => [
+            checkAnswers(answers).valid,
+            fromFragment(ruleFragment({answers})).rules[0].answers,
+        ]""",
         lambda answers: [check(answers)[0], answers],
         [*map(old_answers, range(100)), {"constructor": "x", "goal": ["correct"], "name": 7}],
     )
@@ -189,9 +196,9 @@ def test_code_of_every_pattern_and_variant():
 
 
 def assert_same_records(sources):
-    """Open each JSON record and save it again, on the page by way of its link."""
+    """Open each record and save it again, on the page by way of its link."""
     javascript = """(source) => {
-        const saved = writeRecord(fromFragment(toFragment(readRecord(source))));
+        const saved = writeRecord(fromFragment(toFragment(readRecord(source))).rules);
         return [saved, changedAdvice(saved.result, saved.history ?? [])];
     }"""
 
@@ -199,7 +206,8 @@ def assert_same_records(sources):
         opened = Draft()
         opened.restore(load(source))
         saved = json.loads(opened.record("pr").json)
-        del saved["result"]["answers_used"]
+        for rule in saved, *saved.get("also", []):
+            del rule["result"]["answers_used"]
         for key in "blockers", "to_build":  # The page does not track controls.
             saved["result"][key] = opened.decision.view["result"][key]
         return [saved, opened.decision.changed_advice]
@@ -221,6 +229,31 @@ def test_records_of_recipes_are_opened_and_saved_alike():
     records = [json.loads(draft.record("pr").json) for draft in drafts]
     outdated = [one | {"result": other["result"]} for one, other in pairwise(records)]
     assert_same_records([json.dumps(record) for record in records + outdated])
+
+
+def test_records_of_several_rules_are_opened_and_saved_alike():
+    written = two_rules().record("pr")
+    whole = json.loads(written.json)
+    damaged = [json.dumps(whole | {"review": review}) for review in ({"lock": "x"}, [], None)]
+    assert_same_records([written.json, written.markdown, *damaged])
+
+
+def test_when_a_review_comes_first_and_when_it_overrules_a_result():
+    recipes = "lock_expires_mid_job", "lock_has_no_effect", "cache_stampede"
+    rules = [answers for recipe in recipes for answers in ({"recipe": recipe}, *paths(recipe))]
+    rules.append({"recipe": "lock_has_no_effect", "lock_has_no_effect.lock": "expired"})
+    reviews = [{}, *({"symptom": "overlap", "cost": cost} for cost in ("waste", "database"))]
+    assert_same(
+        """([answers, review]) => [
+            needsDiagnosis(answers, review),
+            overrulesResult(review, answers, resultView(answers).lead.lock),
+        ]""",
+        lambda pair: [
+            needs_diagnosis(*pair),
+            overrules_result(pair[1], pair[0], result_view(pair[0])["lead"]["lock"]),
+        ],
+        list(product(rules, reviews)),
+    )
 
 
 def test_search():

@@ -6,10 +6,10 @@ import pytest
 from markdown_it import MarkdownIt
 
 from lockcourse.book.outputs import _output
-from lockcourse.checklist import decide, record
+from lockcourse.checklist import Decision, decide, record
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.shared_texts import shared_text
-from lockcourse.checklist.view.document import CLOSING_FIELDS
+from lockcourse.checklist.view.document import CLOSING_FIELDS, COMMENT
 from lockcourse.checklist.view.lead import complete_blocks, listings, step_groups
 from lockcourse.checklist.view.markdown import first_screen, plan
 from lockcourse.checklist.view.strings import strings
@@ -20,6 +20,11 @@ CLAIM = STACK | {"recipe": "first_to_accept", "first_to_accept.limit": "no"}
 FOLD = f"<details>\n<summary>{strings()['fold']}</summary>\n\n"
 MANUAL = strings()["manual"]
 each_form = pytest.mark.parametrize("form", ["pr", "adr"])
+
+
+def rendered(decision: Decision, form: str = "adr") -> str:
+    """A record without the comment from which it is reopened."""
+    return COMMENT.sub("", record(decision, form=form).markdown).removesuffix("\n\n")
 
 
 def section(text: str, heading: str) -> str:
@@ -69,9 +74,10 @@ def test_only_the_steps_and_the_code_are_folded(recipe: str) -> None:
         visible += [*view["warnings"], *view["limits"]]
         visible += [part["test"] for part in listings(view)[:1]]
         for form, more in ("pr", []), ("adr", complete):
-            text = record(decision, form=form).markdown.removesuffix(f"\n{MANUAL}\n")
+            text = rendered(decision, form).removesuffix(f"\n{MANUAL}\n")
             shown, _, how = text.partition(FOLD if code else "## How to apply it\n")
             assert text.count("<details>") == text.endswith("\n\n</details>\n") == bool(code)
+            assert "**Test:** " in section(shown, "Consequences")
             assert "```" not in shown and all(one in shown for one in visible)
             assert all(one in how.split("```")[0] for one in (*steps, lead["caption"]))
             assert all(one in how for one in (*code, *more))
@@ -80,7 +86,7 @@ def test_only_the_steps_and_the_code_are_folded(recipe: str) -> None:
 
 def test_the_plan_is_the_full_record_without_the_fold() -> None:
     decision = decide(CLAIM)
-    full = record(decision).markdown.split("---\n\n", 1)[1]
+    full = rendered(decision).split("---\n\n", 1)[1]
     unfolded = full.replace(FOLD, "## How to apply it\n\n").replace("\n</details>\n", "")
     assert plan(decision.view, {}, decision.answered) == unfolded
     assert "**Tempting, but wrong:**" in section(full.split(FOLD)[0], "Alternatives")
@@ -95,14 +101,16 @@ def test_a_pull_requests_test_is_a_sentence_and_its_command_is_folded(form: str)
     shown, folded = record(decision, form=form).markdown.split(FOLD)
     assert f"Exactly one must succeed. {shared_text('force_the_race')}\n" in shown
     assert "locklab explore" not in shown
-    assert folded.count(f"**Verify:** `{change['command']}` {change['verify']}") == 1
+    assert folded.count(f"**Verify:** {change['verify']} `{change['command']}`") == 1
+    assert "example application" in change["verify"]
+    assert "example application:**\n\n```diff" in folded
 
 
 @each_form
 def test_a_record_says_whose_manual_it_cites(form: str) -> None:
     decision = decide(CLAIM)
     decision.view["lead"]["steps"].append("See `docs/library-notes.md`.")
-    assert record(decision, form=form).markdown.endswith(f"</details>\n\n{MANUAL}\n")
+    assert rendered(decision, form).endswith(f"</details>\n\n{MANUAL}\n")
     assert plan(decision.view, {}, []).endswith(f"{MANUAL}\n")
 
 
@@ -125,6 +133,12 @@ def test_assumptions_are_a_list() -> None:
 def test_a_result_shows_its_code() -> None:
     text = first_screen(decide(CLAIM).view)
     assert "function claimItem(" in text and "<details>" not in text
+
+
+def test_the_verdict_on_the_lock_comes_before_the_code() -> None:
+    decision = decide(next(paths("last_item_oversold")))
+    for text in first_screen(decision.view), decision.first_screen:
+        assert text.index("A Redis lock is not needed") < text.index("lockForUpdate()->")
 
 
 @each_form

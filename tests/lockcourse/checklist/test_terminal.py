@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist import check_file, terminal
+from lockcourse.checklist import check_file, load, terminal
 from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.result import result_view
@@ -61,7 +61,7 @@ def test_a_repeated_webhook_ends_in_a_saved_record():
     assert code == 0 and "\nIdempotent consumer\n" in text and "DB::" in text
     assert Path("wallet.md").read_text() == "mine"
     code, lines = check_file("second-plan.md")
-    assert code == 0 and "only the design" in lines[-1] and "docs/errata.md" in lines[-1]
+    assert code == 0 and "only the design" in lines[-1]
     assert "\nIdempotent consumer\n" in converse(run=terminal.reopen, path="second.md")[1]
 
 
@@ -240,21 +240,22 @@ def test_going_back_returns_to_the_search_results_and_then_to_the_first_menu():
 def test_two_rules_are_shown_and_saved_together():
     second = ("=I will describe", "large import blocks the site", "=A large import")
     second += ("=changes or deletes many",)
-    Path("shop-rule-2.md").write_text("mine")
+    Path("shop.md").write_text("mine")
     code, text = converse(*DEADLOCK, *LARAVEL, *second, "=Save", "Shop", "", "purge")
     assert code == 0 and text.count("\nFramework\nChoose Laravel") == 1
     assert re.search("Rule 1 of 2: .*deadlock.*Rule 2 of 2: .*batch", text, re.S)
     assert "cannot share a transaction" in " ".join(text.split())
-    saved = [json.loads(Path(name).read_text()) for name in ("shop.json", "purge.json")]
-    assert [one["result"]["pattern"] for one in saved] == ["transaction", "batched_write"]
-    assert Path("shop-rule-2.md").read_text() == "mine"
+    saved = json.loads(Path("purge.json").read_text())
+    patterns = [one["result"]["pattern"] for one in (saved, *saved["also"])]
+    assert patterns == ["transaction", "batched_write"]
+    assert Path("shop.md").read_text() == "mine"
 
 
 def test_any_situation_can_be_a_second_rule_and_quitting_keeps_both():
     replies = (*DEADLOCK, *LARAVEL, "=I will describe", "split brain", "=Two database servers")
-    assert converse(*replies, "q")[1].count("To continue later") == 2
+    assert len(load(converse(*replies, "q")[1].splitlines()[-1]).others) == 1
     text = converse(*replies, "b", "b", "b", "q")[1]
-    assert text.count("To continue later") == 1 and "deadlock_found" in text.splitlines()[-1]
+    assert "also" not in text.splitlines()[-1] and "deadlock_found" in text.splitlines()[-1]
 
 
 def test_the_stack_is_remembered_only_on_request_and_can_be_changed():
@@ -268,10 +269,9 @@ def test_the_stack_is_remembered_only_on_request_and_can_be_changed():
 
 
 def test_a_situation_that_names_its_database_overrides_the_earlier_one():
-    page = Draft()
     other = ("=not my situation", "database is locked", "=SQLite reports", "=On a local disk")
-    converse(*DEADLOCK, *LARAVEL, *other, page=page)
-    assert page.decision.view["parts"][0]["database"] == "sqlite"
+    saved = load(converse(*DEADLOCK, *LARAVEL, *other)[1].splitlines()[-1])
+    assert saved.decision.view["parts"][0]["database"] == "sqlite"
 
 
 def test_a_records_own_stack_wins():
@@ -301,3 +301,8 @@ def test_the_text_for_a_colleague_has_the_description_the_answers_and_the_comple
     brief = text.split("Help me to fix a concurrency problem.")[1]
     assert brief.startswith("\n\n    1213\n\nA checklist that has not seen my code")
     assert "Under load" in brief and "<?php" in brief and "A Redis lock" in brief
+
+
+def test_an_empty_line_does_not_choose_a_persons_framework():
+    text = converse(*DEADLOCK, "", *LARAVEL, interactive=True)[1]
+    assert "Type a number from 1 to 7" in text and "Your stack: Laravel; MySQL" in text

@@ -28,7 +28,7 @@ function claimAndSend(\PDO $db, object $client, string $id, string $payload): st
     // if mysql mariadb
     // Make those changes in one transaction.
     // if companion
-    // {{lock_parents_briefly}}
+    // {{lock_parents}}
     // else
     // {{lock_parents}}
     // endif
@@ -64,7 +64,7 @@ function recordDelivery(\PDO $db, string $deliveryId, string $payload): void
 // if mysql mariadb
  * Make those changes in one transaction.
 // if companion
- * {{lock_parents_briefly}}
+ * {{lock_parents}}
 // else
  * {{lock_parents}}
 // endif

@@ -37,7 +37,7 @@ def claim_and_send(db, client, delivery_id, payload):
         # if mysql mariadb
         # Make those changes in one transaction.
         # if companion
-        # {{lock_parents_briefly}}
+        # {{lock_parents}}
         # else
         # {{lock_parents}}
         # endif
@@ -76,7 +76,7 @@ def send_at_most_once(db, delivery_id, send):
     # if mysql mariadb
     # Make those changes in one transaction.
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif

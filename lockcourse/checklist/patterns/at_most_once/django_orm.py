@@ -28,7 +28,7 @@ def claim_and_send(delivery_id, payload):
     # if mysql mariadb
     # Make those changes in one transaction.
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif
@@ -79,7 +79,7 @@ def send(delivery_id, payload):
     # if mysql mariadb
     # Make those changes in one transaction.
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif

@@ -33,7 +33,7 @@ function claimAndSend(string $id, string $payload): string
     // if mysql mariadb
     // Make those changes in one transaction.
     // if companion
-    // {{lock_parents_briefly}}
+    // {{lock_parents}}
     // else
     // {{lock_parents}}
     // endif
@@ -88,7 +88,7 @@ function send(string $id, string $payload): void
     // if mysql mariadb
     // Make those changes in one transaction.
     // if companion
-    // {{lock_parents_briefly}}
+    // {{lock_parents}}
     // else
     // {{lock_parents}}
     // endif

@@ -1,5 +1,7 @@
 from django.db import connection, transaction
 
+from lockcourse.checklist.code.includes.foreign_keys import foreign_keys_to
+
 from .models import Order, User
 
 # You run this clean-up once, from a management command.
@@ -29,15 +31,16 @@ def deduplicate(reviewed_pairs):
             # endif
             f" AS SELECT id AS merged_into, d.* FROM {TABLE} d WHERE 1 = 0"
         )
+        foreign_keys = foreign_keys_to(cursor, TABLE)
         for duplicate_id, keep_id in reviewed_pairs:
-            merge_user(cursor, duplicate_id, keep_id)
+            merge_user(cursor, duplicate_id, keep_id, foreign_keys)
 
 
 # supporting code
 
 
 @transaction.atomic
-def merge_user(cursor, duplicate_id, keep_id):
+def merge_user(cursor, duplicate_id, keep_id, foreign_keys):
     pair = (keep_id, duplicate_id)
     list(User._base_manager.filter(pk__in=pair).order_by("pk").select_for_update())
     cursor.execute(
@@ -52,7 +55,16 @@ def merge_user(cursor, duplicate_id, keep_id):
     # Repeat this update for every model that refers to User, including generic relations.
     # If a unique key rejects it, as for an entry on both wishlists, combine those two rows first.
     Order._base_manager.filter(user_id=duplicate_id).update(user_id=keep_id)
-    # delete() would cascade to rows that you left out. With SQL, their foreign keys stop the merge.
+    # ON DELETE CASCADE or SET NULL would lose what you left out.
+    for child, link in foreign_keys:
+        left = f"SELECT 1 FROM {child} c JOIN {TABLE} d ON {link} WHERE d.id = %s"
+        # if mysql mariadb
+        left += " LOCK IN SHARE MODE"  # Sees rows that are newer than the snapshot.
+        # endif
+        cursor.execute(left, (duplicate_id,))
+        if cursor.fetchall():
+            raise ValueError(f"Move or delete user {duplicate_id}'s rows in {child}.")
+    # Unlike delete(), SQL does not cascade to rows that have no constraint in the database.
     cursor.execute(f"DELETE FROM {TABLE} WHERE id = %s", (duplicate_id,))
 
 

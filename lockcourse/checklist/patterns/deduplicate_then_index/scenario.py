@@ -118,7 +118,7 @@ CASES = [
         naive=merge_without_index,
         changes_schema=True,
         symmetric=True,
-        timeline_steps=10,
+        timeline_steps=12,
     ),
     Case(
         "soft_deleted",
@@ -142,7 +142,9 @@ CASES = [
 MUTANTS = [
     Mutant("laravel", "UNIQUE INDEX", "INDEX"),
     Mutant("laravel", "isset($rows[$keepId]->deleted_at)", "false"),
-    Mutant("python", "WHERE user_id = ?", "WHERE user_id = ? AND FALSE"),
+    Mutant(
+        "python", "UPDATE orders SET user_id = ? WHERE", "DELETE FROM orders WHERE user_id = ? OR"
+    ),
     Mutant("php", "UNIQUE INDEX", "INDEX"),
     Mutant("python", 'user.get("deleted_at") is not None', "False"),
     Mutant("php", "isSoftDeleted($db, $keepId)", "false", "mysql"),

@@ -7,6 +7,7 @@ Schema::create('charge_attempts', function (Blueprint $table) {
     $table->bigInteger('cents');
     $table->text('card_token'); // The provider's token, never a card number
     $table->string('status', 10)->index();
+    $table->string('unseen_by')->nullable()->index(); // The customer, until they see it paid
     $table->bigInteger('created_at');
 });
 // else

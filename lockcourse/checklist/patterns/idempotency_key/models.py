@@ -8,6 +8,8 @@ class ChargeAttempt(models.Model):
     cents = models.BigIntegerField()
     card_token = models.TextField()  # The provider's token, never a card number
     status = models.CharField(max_length=10, default="pending", db_index=True)
+    # The customer, until they see it paid
+    unseen_by = models.CharField(max_length=255, null=True, db_index=True)
     created_at = models.BigIntegerField()  # Unix time
 
 

@@ -116,7 +116,7 @@ def unpaid_order(lab):
 
 def click_pay(worker):
     """Each click has a card token of its own."""
-    return worker.call("charge_order", worker.db, Gateway(worker), 42, f"card-{worker.name}")
+    return worker.call("charge_order", worker.db, Gateway(worker), 42, f"card-{worker.name}", "7")
 
 
 def charge_if_unpaid(worker):
@@ -133,7 +133,7 @@ class TimingOutGateway(Gateway):
 
 def pay_and_leave(worker):
     with suppress(CodeError):
-        worker.call("charge_order", worker.db, TimingOutGateway(worker), 42, "card")
+        worker.call("charge_order", worker.db, TimingOutGateway(worker), 42, "card", "7")
 
 
 def settle_by_hand(worker):
@@ -145,6 +145,8 @@ def settle_by_hand(worker):
 def resume_charges(worker):
     worker.lab.advance(301)
     worker.call("resume_charges", worker.db, Gateway(worker))
+    worker.call("mark_seen", worker.db, 42)  # The customer opens the order's page.
+    assert worker.call("unseen_order", worker.db, "7", 50) is None, "The customer stays blocked."
 
 
 def check_order(lab):
@@ -172,7 +174,7 @@ def resume_labels(worker, work=print):
 
 
 def pay_with(worker, work):
-    worker.call("charge_order", worker.db, FailingGateway(work), 42, "card")
+    worker.call("charge_order", worker.db, FailingGateway(work), 42, "card", "7")
 
 
 def resume_with(worker, work=print):

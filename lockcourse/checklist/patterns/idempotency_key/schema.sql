@@ -13,10 +13,12 @@ CREATE TABLE charge_attempts (
     cents BIGINT NOT NULL,
     card_token TEXT NOT NULL, -- The provider's token, never a card number
     status VARCHAR(10) NOT NULL, -- pending, paid, declined, refund_due or refunded
+    unseen_by VARCHAR(255), -- The customer, until they see it paid
     created_at BIGINT NOT NULL -- Unix time
 );
 
 CREATE INDEX charge_attempts_by_status ON charge_attempts (status, order_id);
+CREATE INDEX charge_attempts_by_customer ON charge_attempts (unseen_by);
 -- end excerpt
 -- else
 -- begin excerpt

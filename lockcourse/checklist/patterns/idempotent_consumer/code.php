@@ -32,7 +32,7 @@ function bookRefund(\PDO $db, string $refundId, int $paymentId, int $cents): boo
         // To give up, throw. A return would commit the ID, and the retry would be skipped.
         // if mysql mariadb
         // if companion
-        // {{lock_parents_briefly}}
+        // {{lock_parents}}
         // else
         // {{lock_parents}}
         // endif
@@ -77,7 +77,7 @@ function creditWallet(\PDO $db, string $operationId, int $walletId, int $cents):
         // To give up, throw. A return would commit the ID, and the retry would be skipped.
         // if mysql mariadb
         // if companion
-        // {{lock_parents_briefly}}
+        // {{lock_parents}}
         // else
         // {{lock_parents}}
         // endif

@@ -30,7 +30,7 @@ def book_refund(db, refund_id, payment_id, cents):
         # To give up, raise. A return would commit the ID, and the retry would be skipped.
         # if mysql mariadb
         # if companion
-        # {{lock_parents_briefly}}
+        # {{lock_parents}}
         # else
         # {{lock_parents}}
         # endif
@@ -72,7 +72,7 @@ def credit_wallet(db, operation_id, wallet_id, cents):
         # To give up, raise. A return would commit the ID, and the retry would be skipped.
         # if mysql mariadb
         # if companion
-        # {{lock_parents_briefly}}
+        # {{lock_parents}}
         # else
         # {{lock_parents}}
         # endif

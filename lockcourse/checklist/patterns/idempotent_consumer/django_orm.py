@@ -27,7 +27,7 @@ def book_refund(refund_id, payment_id, cents):
     # To give up, raise. A return would commit the ID, and the retry would be skipped.
     # if mysql mariadb
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif
@@ -55,7 +55,7 @@ def credit_wallet(operation_id, wallet_id, cents):
     # To give up, raise. A return would commit the ID, and the retry would be skipped.
     # if mysql mariadb
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif

@@ -26,7 +26,7 @@ def run_claimed(db, key, work, save):
     # random name.
     # if mysql mariadb
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif

@@ -29,7 +29,7 @@ def run_claimed(key, work, save):
     # random name.
     # if mysql mariadb
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif

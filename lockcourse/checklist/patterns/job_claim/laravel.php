@@ -24,7 +24,7 @@ const CLAIM_NOW = 'UNIX_TIMESTAMP()';
  * random name.
 // if mysql mariadb
 // if companion
- * {{lock_parents_briefly}}
+ * {{lock_parents}}
 // else
  * {{lock_parents}}
 // endif

@@ -87,10 +87,24 @@ function saveTokens(\PDO $db, object $old, mixed $response, int $requestedAt): s
         // endif
     }
     $refreshToken = empty($response['refresh_token']) ? null : $response['refresh_token'];
-    $db->prepare(
+    $save = $db->prepare(
         'UPDATE oauth_tokens
          SET access_token = ?, refresh_token = COALESCE(?, refresh_token), expires_at = ?
          WHERE account_id = ?'
-    )->execute([$response['access_token'], $refreshToken, $expiresAt, $old->account_id]);
+    );
+    // if mysql mariadb
+    try {
+        $save->execute([$response['access_token'], $refreshToken, $expiresAt, $old->account_id]);
+    } catch (\PDOException $error) {
+        // A TIMESTAMP rejects the hour that daylight saving skips, with error 1292.
+        if ($error->errorInfo[1] !== 1292) {
+            throw $error;
+        }
+        $expiresAt = $old->expires_at; // Keep the new tokens. The next call refreshes again.
+        $save->execute([$response['access_token'], $refreshToken, $expiresAt, $old->account_id]);
+    }
+    // else
+    $save->execute([$response['access_token'], $refreshToken, $expiresAt, $old->account_id]);
+    // endif
     return $response['access_token'];
 }

@@ -2,6 +2,10 @@ import time
 from contextlib import closing
 from datetime import UTC, datetime
 
+# if mysql mariadb
+from pymysql import DatabaseError
+
+# endif
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 EXPIRY_MARGIN_SECONDS = 60
@@ -72,8 +76,23 @@ def save_tokens(cursor, account_id, response, requested_at, has_dates):
         # else
         expires_at = datetime.fromtimestamp(expires_at, UTC).strftime("%Y-%m-%d %H:%M:%S")
         # endif
-    cursor.execute(
+    tokens = response["access_token"], response.get("refresh_token") or None
+    save = (
         "UPDATE oauth_tokens SET access_token = %s,"
-        " refresh_token = COALESCE(%s, refresh_token), expires_at = %s WHERE account_id = %s",
-        (response["access_token"], response.get("refresh_token") or None, expires_at, account_id),
+        " refresh_token = COALESCE(%s, refresh_token), expires_at = %s WHERE account_id = %s"
     )
+    # if mysql mariadb
+    try:
+        cursor.execute(save, (*tokens, expires_at, account_id))
+    except DatabaseError as error:
+        # A TIMESTAMP rejects the hour that daylight saving skips, with error 1292.
+        if error.args[0] != 1292:
+            raise
+        cursor.execute(  # Keep the new tokens. The next call refreshes again.
+            "UPDATE oauth_tokens SET access_token = %s,"
+            " refresh_token = COALESCE(%s, refresh_token) WHERE account_id = %s",
+            (*tokens, account_id),
+        )
+    # else
+    cursor.execute(save, (*tokens, expires_at, account_id))
+    # endif

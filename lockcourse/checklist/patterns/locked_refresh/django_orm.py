@@ -1,5 +1,9 @@
 from datetime import timedelta
 
+# if mysql mariadb
+from django.db import DatabaseError
+
+# endif
 from django.db import transaction
 from django.utils import timezone
 
@@ -32,8 +36,19 @@ def get_access_token(account_id, refresh, rejected=None):
         row.update(  # With save(), a failing signal handler would discard the new tokens.
             access_token=response["access_token"],
             refresh_token=response.get("refresh_token") or tokens.refresh_token,
+            # if postgresql sqlite
             expires_at=requested_at + timedelta(seconds=lifetime),
+            # endif
         )
+        # if mysql mariadb
+        try:
+            with transaction.atomic():
+                row.update(expires_at=requested_at + timedelta(seconds=lifetime))
+        except DatabaseError as error:
+            # A TIMESTAMP rejects the hour that daylight saving skips, with error 1292.
+            if error.args[0] != 1292:  # Keep the new tokens. The next call refreshes again.
+                raise
+        # endif
         return response["access_token"]
 
 

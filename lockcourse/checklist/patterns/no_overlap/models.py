@@ -20,7 +20,7 @@ class Booking(models.Model):
     # New. Set it to None when you copy a booking.
     token = models.CharField(max_length=255, null=True, blank=True, unique=True)
     # if hold
-    held_until = models.DateTimeField(null=True, blank=True, db_index=True)  # New.
+    held_until = models.BigIntegerField(null=True, blank=True, db_index=True)  # New. Unix seconds.
     # endif
     # if postgresql
 

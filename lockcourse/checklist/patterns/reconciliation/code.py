@@ -7,8 +7,12 @@ from lockcourse.checklist.code.includes.transaction import in_transaction, trans
 
 # Must exceed a worker's maximum run time plus the provider's processing and search delay.
 SETTLE_SECONDS = 3600
+# if checkout
+LOOKUP_SECONDS = 172800  # The provider's lookup must find a request for much longer than this.
+# else
 MAX_SENDS = 6  # The wait doubles after each, so they span 31 hours.
 RESEND_SECONDS = 172800  # The provider's lookup must find a request for much longer than this.
+# endif
 
 
 def record_request(db, reference, payload):
@@ -28,6 +32,15 @@ def record_request(db, reference, payload):
 def send_or_reconcile(db, reference, provider, on_result):
     """Return "done", "rejected" or "requeue". Requeue after an exception too.
 
+    # if checkout
+    `provider.send()` returns "done" or "rejected", which are final, or "pending". It must not
+    retry. `provider.look_up()` returns the same, or "missing" for a definite "not found". If the
+    lookup fails, it must raise, because "missing" allows another charge.
+
+    Schedule resume_requests(). It never sends a charge, because the customer may have ordered
+    again. One that is still missing after SETTLE_SECONDS becomes "rejected".
+    Nobody repeats an automatic payment, so have your billing job retry it after a rejection.
+    # else
     `provider.send()` returns "done" or "rejected", which are final, or "pending". It must not
     retry. If the request has been cancelled, it must raise before sending. Never return "rejected"
     for that, because an earlier attempt may have gone through.
@@ -36,13 +49,14 @@ def send_or_reconcile(db, reference, provider, on_result):
 
     Schedule resume_requests(). It can send the saved request days later, so until the outcome is
     known, refuse edits and replacements, such as the same customer's new checkout.
+    # endif
     """
     # {{finished_later}}
     # So make your own writes in `on_result(outcome, reference, payload)`, which commits once with
     # the outcome, on the same connection.
     # if mysql mariadb
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif
@@ -58,12 +72,22 @@ def send_or_reconcile(db, reference, provider, on_result):
         return status
     settled = time.time() >= retry_at  # Read the clock before the lookup.
     outcome = provider.look_up(reference) if attempts else "missing"
+    # if checkout
+    if not attempts:
+        claimed = claim_attempt(db, reference, 0)
+        outcome = provider.send(reference, payload) if claimed else "pending"
+    elif outcome == "missing":
+        if time.time() > retry_at + LOOKUP_SECONDS:
+            raise RuntimeError(f"{reference} is too old to look up. Ask the provider.")
+        outcome = "rejected" if settled else "pending"
+    # else
     if outcome == "missing":
         if attempts >= MAX_SENDS or (attempts and time.time() > retry_at + RESEND_SECONDS):
             raise RuntimeError(f"{reference} is not sent again. Ask the provider.")
         if not settled or not claim_attempt(db, reference, attempts):
             return "requeue"  # Another attempt may still arrive.
         outcome = provider.send(reference, payload)
+    # endif
     if outcome == "pending":
         return "requeue"
     if outcome not in ("done", "rejected"):
@@ -116,13 +140,23 @@ def attempt_reference(db, name):
 def resume_requests(db, prefix, provider, on_result):
     """Run this every five minutes for each kind of reference, such as "charge-".
 
+    # if checkout
+    It returns all that stay pending. Alert a person to those that it keeps returning.
+    # else
     It returns all that stay pending. Alert a person to those that it keeps returning, because
     resending stops after MAX_SENDS attempts or a gap of two days. Never send one by hand.
+    # endif
     """
     for reference in pending_requests(db):
         try:
+            # if checkout
+            _, _, attempts, _ = read_request(db, reference)
+            if reference.startswith(prefix) and attempts:
+                send_or_reconcile(db, reference, provider, on_result)
+            # else
             if reference.startswith(prefix):
                 send_or_reconcile(db, reference, provider, on_result)
+            # endif
         except Exception:
             logging.exception("Request %r stays pending.", reference)
     return pending_requests(db)

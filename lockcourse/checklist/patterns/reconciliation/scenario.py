@@ -130,6 +130,13 @@ def check_second_attempt(lab):
     return "Only the rejection starts a new attempt."
 
 
+def check_one_charge(lab):
+    assert len(lab.effects) == 1, f"The bank pays {len(lab.effects)} times."
+    booked = lab.value("SELECT COUNT(*) FROM results WHERE outcome = 'done'")
+    assert booked == 1, f"The payment is booked {booked} times."
+    return "The lookup resolves the timeout, and the bank pays once."
+
+
 CASES = [
     Case(
         "lost_reply",
@@ -160,6 +167,17 @@ CASES = [
         lambda lab: lose(lab, "error response"),
         workers="A",
         finish=resume,
+    ),
+    Case(
+        "checkout",
+        pay_next_attempt,
+        check_one_charge,
+        lose_reply,
+        naive=retry_blindly,
+        timeline_steps=5,
+        symmetric=True,
+        finish=resume_and_pay_again,
+        variant="checkout",
     ),
 ]
 MUTANTS = [

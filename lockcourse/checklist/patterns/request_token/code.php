@@ -12,7 +12,7 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
  * {{once_in_callback}}
 // if mysql mariadb
 // if companion
- * {{lock_parents_briefly}}
+ * {{lock_parents}}
 // else
  * {{lock_parents}}
 // endif

@@ -17,7 +17,7 @@ def submit_once(db, user_id, token, payload, work):
     # {{once_in_callback}}
     # if mysql mariadb
     # if companion
-    # {{lock_parents_briefly}}
+    # {{lock_parents}}
     # else
     # {{lock_parents}}
     # endif

@@ -17,7 +17,7 @@ require_once __DIR__ . '/../../code/includes/wrap_in_transaction.php';
  * {{once_in_callback}}
 // if mysql mariadb
 // if companion
- * {{lock_parents_briefly}}
+ * {{lock_parents}}
 // else
  * {{lock_parents}}
 // endif

@@ -98,7 +98,8 @@ export function keyLines(part, framework) {
 }
 
 export function completeBlocks(part) {
-  return ["imports", "source", "classes", "addition_imports", "addition", "addition_classes"].flatMap((field) => blocks(part, field));
+  const fields = ["imports", "source", "classes", "addition_imports", "addition", "addition_classes"];
+  return [...fields.flatMap((field) => blocks(part, field)), ...(part.files ?? [])];
 }
 
 function blocks(part, field) {

@@ -3,10 +3,13 @@ import { data, isEmpty, isObject, own, pick } from "./data.js";
 import { checkCount, checkDepth } from "./limits.js";
 import { checkAnswers, isValid, listEntries } from "./migration.js";
 
-// `others` are the job's other operations. `view` names a screen or pattern, and `ask` a reopened question.
-// `rejected` are the recipes that the reader has refused, which no link or record includes.
-export const emptyState = () => ({ answers: {}, typed: {}, history: [], others: [], view: "", ask: "", review: {}, description: "", rejected: [] });
+// `description` is the user's search text, and `rejected` are the recipes that they have refused. No link or record has either.
+export const emptyRule = () => ({ answers: {}, typed: {}, history: [], review: {}, description: "", rejected: [] });
 
+// `current` is the index of the rule on the screen. `view` names a screen or pattern, and `ask` a reopened question.
+export const emptyState = () => ({ rules: [emptyRule()], current: 0, view: "", ask: "" });
+
+const SCREEN_PARAMETERS = ["view", "ask", "current"];
 const linkValue = (value) => String(isObject(value) ? Object.entries(value).map((pair) => pair.join(":")) : value);
 const splitList = (text) => text.split(",").filter(Boolean);
 const splitPairs = (text) => Object.fromEntries(splitList(text).map((pair) => pair.split(":")));
@@ -17,15 +20,24 @@ export function publishedAddress({ protocol, host, origin, pathname }) {
   return isPublished ? origin + pathname : undefined;
 }
 
-export function toFragment(state) {
-  const { answers, typed, history, others, view, ask, review } = { ...emptyState(), ...state };
+const presentEntries = (values) => Object.entries(pick(values, (_, value) => !isEmpty(value)));
+
+export function ruleFragment(rule) {
+  const { answers, typed, history, review } = { ...emptyRule(), ...rule };
   const { valid, unused } = checkAnswers(answers);
-  const present = (values) => Object.entries(pick(values, (_, value) => !isEmpty(value)));
   return new URLSearchParams([
     ...Object.entries(valid).map(([key, value]) => [key, linkValue(value)]),
-    ...present({ ...typed, view, ask, review: linkValue(review) }),
-    ...present({ unused, history }).map(([key, value]) => [key, JSON.stringify(value)]),
-    ...others.map((other) => ["also", toFragment(other)]),
+    ...presentEntries({ ...typed, review: linkValue(review) }),
+    ...presentEntries({ unused, history }).map(([key, value]) => [key, JSON.stringify(value)]),
+  ]).toString();
+}
+
+// The first rule's fields stand alone, and each further rule is one `also`.
+export function toFragment({ rules: [first, ...others], current = 0, view = "", ask = "" }) {
+  return new URLSearchParams([
+    ...new URLSearchParams(ruleFragment(first)),
+    ...presentEntries({ view, ask, current: current ? String(current) : "" }),
+    ...others.map((other) => ["also", ruleFragment(other)]),
   ]).toString();
 }
 
@@ -33,27 +45,28 @@ export function toFragment(state) {
 export function fromFragment(fragment) {
   const parameters = new URLSearchParams(fragment);
   const others = parameters.getAll("also");
-  checkCount([fragment, ...others], "operations");
+  checkCount([fragment, ...others], "rules");
   parameters.delete("also");
-  return { ...readOperation(parameters), others: others.map((other) => readOperation(new URLSearchParams(other))) };
+  const rules = [parameters, ...others.map((other) => new URLSearchParams(other))].map(readLinkedRule);
+  const [view, ask, current] = SCREEN_PARAMETERS.map((key) => parameters.getAll(key).at(-1) ?? "");
+  return { rules, current: Object.hasOwn(rules, Number(current)) ? Number(current) : 0, view, ask };
 }
 
-function readOperation(parameters) {
-  if (parameters.has("also")) throw new Error("It has an operation inside another operation");
-  const state = emptyState();
+function readLinkedRule(parameters) {
+  if (parameters.has("also")) throw new Error("It has a rule inside another rule");
+  const rule = emptyRule();
   const answers = [];
   for (const [key, text] of parameters) {
     const json = key === "history" || key === "unused" ? parseOrNull(text) : null;
     checkDepth(json);
-    if (data.record.typed.includes(key)) state.typed[key] = text;
-    else if (key === "view" || key === "ask") state[key] = text;
-    else if (key === "review") state.review = splitPairs(text);
-    else if (key === "history" && Array.isArray(json) && json.every(isObject)) state.history = json;
+    if (data.record.typed.includes(key)) rule.typed[key] = text;
+    else if (key === "review") rule.review = splitPairs(text);
+    else if (key === "history" && Array.isArray(json) && json.every(isObject)) rule.history = json;
     else if (key === "unused" && isObject(json)) Object.entries(json).forEach((entry) => answers.push(entry));
-    else answers.push([key, parseAnswer(key, text)]);
+    else if (!SCREEN_PARAMETERS.includes(key)) answers.push([key, parseAnswer(key, text)]);
     checkCount(answers, "answers");
   }
-  return { ...state, answers: Object.fromEntries(answers) };
+  return { ...rule, answers: Object.fromEntries(answers) };
 }
 
 function parseAnswer(key, text) {

@@ -28,6 +28,8 @@ export function checkAnswers(given) {
   return { valid, unused: pick(given, (key) => !Object.hasOwn(valid, key)) };
 }
 
+export const usableAnswers = (given) => migrate(checkAnswers(given).valid);
+
 export function migrate(valid) {
   const old = pick(valid, (key) => !isCurrent(key));
   const answers = { ...translate({ ...old, ...classes(old) }), ...pick(valid, isCurrent) };

@@ -1,8 +1,9 @@
-// Reads and writes JSON records, as saved.py and view/document.py do.
+// Reads and writes records, as saved.py and view/document.py do.
 import { data, equal, fill, isEmpty, isObject, own, pick } from "./data.js";
 import { checkCount, checkDepth } from "./limits.js";
+import { emptyRule } from "./links.js";
 import { checkAnswers, isValid } from "./migration.js";
-import { readReview } from "./review.js";
+import { readReview, validReview } from "./review.js";
 import { resultView } from "./view.js";
 
 const storedResult = (record) => (isObject(record.result) ? record.result : {});
@@ -14,7 +15,17 @@ function differs(old, current) {
   return fields.some((key) => key in old && !equal(old[key], current[key]));
 }
 
-export function writeRecord({ answers, typed, history }) {
+const withOthers = ([first, ...also]) => (also.length ? { ...first, also } : first);
+
+export const writeRecord = (rules) => withOthers(rules.map(ruleRecord));
+
+// The line from which a Markdown file is reopened. Without angle brackets, no text can end the comment.
+export function recordComment(record) {
+  const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return `<!-- lock-lab ${JSON.stringify(record).replace(/[^ -~]|[<>]/g, escaped)} -->\n`;
+}
+
+export function ruleRecord({ answers, typed, history, review }) {
   const { format, model } = data.record;
   const { valid, unused } = checkAnswers(answers);
   const { result } = resultView(valid);
@@ -25,6 +36,7 @@ export function writeRecord({ answers, typed, history }) {
     ...pick(typed, (_, text) => text),
     answers: valid,
     result: { ...result, rule: storedResult(original ?? {}).rule || result.rule },
+    ...(!isEmpty(validReview(review)) && { review: validReview(review) }),
     ...(!isEmpty(unused) && { unused }),
     ...(history.length && { history }),
   };
@@ -57,22 +69,32 @@ function parseLeniently(source) {
         // The first error describes the file as the user saved it.
       }
     }
-    throw error;
+    throw /^\s*\{/.test(source) ? error : new Error("It has no saved answers");
   }
 }
 
-// Throws an error whose message is meant for the user.
+// Returns the `rules` and the `view` of a JSON or Markdown file. Throws an error whose message is meant for the user.
 export function readRecord(source) {
-  const record = parseLeniently(source);
-  if (record?.format === data.review.record.format) {
+  const comments = [...source.matchAll(new RegExp(data.record.comment, "gm"))].map((match) => match[1]);
+  checkCount(comments, "rules");
+  const [record, ...further] = (comments.length ? comments : [source]).map(parseLeniently);
+  if (record?.format === data.review.record.format && !further.length) {
     checkDepth(record);
-    return { review: readReview(record), view: "gaps" };
+    return { rules: [{ ...emptyRule(), review: readReview(record) }], view: "gaps" };
   }
+  const { also = [], ...first } = { ...record };
+  const records = [first].concat(also, further);
+  checkCount(records, "rules");
+  return { rules: records.map(readSavedRule), view: "result" };
+}
+
+function readSavedRule(record) {
   const versioned = Number.isInteger(record?.model) && record.model > 0;
   if (!versioned || record.format !== data.record.format || !isObject(record.answers)) {
     throw new Error("It is not a Lock Lab decision record or lock review");
   }
   if (record.model > data.record.model) throw new Error("It needs a newer version of Lock Lab");
+  if ("also" in record) throw new Error("It has a rule inside another rule");
   checkDepth(record);
   checkCount([record.answers, record.unused].filter(isObject).flatMap(Object.keys), "answers");
   const fields = pick(record, (key) => data.record.typed.includes(key));
@@ -82,8 +104,11 @@ export function readRecord(source) {
     ...Object.fromEntries(Object.entries(record.answers).map((entry) => normalized(entry, record.model))),
   };
   const { result } = resultView(checkAnswers(answers).valid);
-  return { answers, typed: pick(fields, (_, value) => typeof value === "string"), history: historyOf(record, result) };
+  const typed = pick(fields, (_, value) => typeof value === "string");
+  return { ...emptyRule(), answers, typed, history: historyOf(record, result), review: hasDamagedReview(record) ? {} : { ...record.review } };
 }
+
+const hasDamagedReview = ({ review = {} }) => !isObject(review) || !equal(validReview(review), review);
 
 function normalized([key, value], model) {
   if (model === 1 && key.endsWith("_s") && key !== "arrivals_per_s") {
@@ -98,7 +123,7 @@ function historyOf(record, result) {
   if (!Array.isArray(earlier) || !earlier.every(isObject)) return [record];
   const outdated = record.model < data.record.model || differs(storedResult(record), result);
   const extended = Object.keys(record).some((key) => !data.record.fields.includes(key));
-  return outdated || extended ? [...earlier, rest] : earlier;
+  return outdated || extended || hasDamagedReview(record) ? [...earlier, rest] : earlier;
 }
 
 export function changedAdvice(result, history) {

@@ -1,6 +1,6 @@
 // A port of the review package.
 import { caseOf, holds } from "./case.js";
-import { RECIPE, UNKNOWN, data, isObject, own, pick } from "./data.js";
+import { RECIPE, UNKNOWN, data, isEmpty, isObject, own, pick } from "./data.js";
 import { lockVerdict } from "./lead.js";
 import { fenced, joinBlocks } from "./markdown.js";
 import { missing, possible } from "./selection.js";
@@ -50,7 +50,27 @@ export function knownCost(answers) {
   return UNKNOWN;
 }
 
-export const isOverlapHarmless = (answers) => ({ ...settledAnswers(answers), ...answers }).invariant === "efficiency";
+const reviewedInvariant = (answers) => ({ ...settledAnswers(answers), ...answers }).invariant ?? UNKNOWN;
+
+export const isOverlapHarmless = (answers) => reviewedInvariant(answers) === "efficiency";
+
+export function contradictsReview(answers, review) {
+  const invariants = [data.review.costs[knownCost(answers)].invariant, reviewedInvariant(review)];
+  return !invariants.includes(UNKNOWN) && invariants[0] !== invariants[1];
+}
+
+export function overrulesResult(review, answers, lock) {
+  return contradictsReview(answers, review) || (lock.verdict === "fix" && reviewView(review).lock.verdict === "not_enough");
+}
+
+// The review's symptom for a recipe about a failed lock. Other recipes have none.
+export const reviewSymptom = (id) => Object.keys(data.review.symptoms).find((key) => data.review.symptoms[key].recipes.includes(id));
+
+export function needsDiagnosis(answers, review) {
+  const { recipe, redirectedFrom } = caseOf(answers);
+  if (!isEmpty(review) || !reviewSymptom(recipe?.id) || redirectedFrom.some(reviewSymptom)) return false;
+  return !recipe.questions.some(({ fact }) => fact.id in answers);
+}
 
 export function carriedAnswers(answers, recipe) {
   return { [RECIPE]: recipe, ...pick(data.review.harmless, (key) => isOverlapHarmless(answers) && key.startsWith(`${recipe}.`)) };

@@ -16,12 +16,14 @@ export function sharedSteps(facts, shown) {
   const values = { ...facts, framework: facts.stack_framework, database: facts.stack_database, variant: "" };
   const appliesTo = (step, one) => holds(step.when, { ...values, ...one }) && new RegExp(step.matches).test(one.source);
   const applies = (step) => !step.except_in.includes(facts.recipe) && shown.some((one) => appliesTo(step, one));
-  const withFurtherSteps = (step) => [step, ...step.also.map((text) => ({ ...step, text, folded_by: "" }))];
+  const withFurtherSteps = (step) => [step, ...step.also.map((text) => ({ ...step, text, folded_by: "", files: [] }))];
   return data.shared_steps.map((steps) => steps.find(applies)).filter(Boolean).flatMap(withFurtherSteps);
 }
 
 export function addSharedSteps(facts, shown, view) {
-  for (const step of sharedSteps(facts, resultCode(shown, view))) {
+  const steps = sharedSteps(facts, resultCode(shown, view));
+  view.files = steps.flatMap((step) => step.files);
+  for (const step of steps) {
     if (step.in_caption) {
       view.lead.caption = `${view.lead.caption} ${step.text}`.trim();
       continue;

@@ -8,7 +8,7 @@ import { completeCode, verification } from "./pattern.js";
 import { timeline } from "./timeline.js";
 
 const variantsOf = (pattern) => Object.keys(data.variants).filter((id) => id.startsWith(`${pattern}/`));
-const entryLink = (app, id) => linkButton(data.patterns_and_variants[id].name, () => app.go({ view: id }));
+const entryLink = (app, id) => linkButton(data.patterns_and_variants[id].name, () => app.showPattern(id));
 const linkList = (links, attributes = {}) => links.length > 0 && h("ul", attributes, links.map((link) => h("li", link)));
 const linkBox = (title, links) => links.length > 0 && h("div.topic.box", h("h2", title), linkList(links));
 
@@ -16,7 +16,7 @@ export function catalogueScreen(app) {
   const entry = (id) => {
     const { name } = data.patterns[id];
     return h("div.entry",
-      card(name, data.content[id].summary, () => app.go({ view: id })),
+      card(name, data.content[id].summary, () => app.showPattern(id)),
       linkList(variantsOf(id).map((variant) => entryLink(app, variant)), { "aria-label": `Variants of ${name}` }));
   };
   const group = ({ title, summary, patterns }) => [h("h2.section", title), h("p.soft", summary), h("div.tiles", patterns.map(entry))];
@@ -32,7 +32,9 @@ export function patternScreen(app) {
     h("div.headline",
       h("p.eyebrow", id in data.variants ? ["Variant of ", entryLink(app, part.pattern)] : "Catalogue entry"),
       heading(part.name),
-      h("p", prose(part.summary))),
+      h("p", prose(part.summary)),
+      !app.withStack.stack_framework && h("p", h("b", "Choose your framework above. Until then, the code is plain PHP."))),
+    lockBox(app, app.rule, part.lock),
     h("div.columns.wide-first",
       h("div",
         outlineList(part.outline),
@@ -41,7 +43,6 @@ export function patternScreen(app) {
         linkBox("Situations that use it", recipesUsing(id).map(situation))),
       h("div",
         h("div.topic", h("h2", "When it fits"), h("p", prose(part.why))),
-        lockBox(app, part.lock),
         topic("loser", [part.loser]),
         topic("steps", part.steps),
         topic("limits", part.limits),

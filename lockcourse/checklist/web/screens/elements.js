@@ -63,18 +63,13 @@ export function chapterLink(app, chapter) {
   return h("a", { href: app.chapters.replace("{chapter}", chapter), target: "_blank" }, `${label} of the workbook`);
 }
 
-// The manual's other pages are beside the errata.
-export function manualLink(app, page, label, anchor = "") {
-  if (!app.errata) return h("span", withCode(`${label} (\`docs/${page}.md${anchor}\`)`));
-  return h("a", { href: app.errata.replace(/errata(?=\.\w+$)/, page) + anchor, target: "_blank" }, label);
+function manualLink(app, page, label, anchor = "") {
+  if (!app.manual) return h("span", withCode(`${label} (\`docs/${page}.md${anchor}\`)`));
+  return h("a", { href: app.manual.replace("{page}", page) + anchor, target: "_blank" }, label);
 }
 
 export function linkLibraryNotes(app) {
   for (const mention of app.root.querySelectorAll(".library-notes")) {
     mention.replaceWith(manualLink(app, "library-notes", "library notes", mention.textContent.match(/#[\w-]+/)?.[0]));
   }
-}
-
-export function errataNote(app) {
-  return h("p.soft.errata", "The code here includes all our corrections. For code that you copied from an earlier release, see the ", manualLink(app, "errata", "errata"), ".");
 }

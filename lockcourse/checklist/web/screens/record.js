@@ -1,28 +1,27 @@
 // The record for a pull request, and the answers behind it.
 import { caseOf } from "../logic/case.js";
 import { REJECTED, data, isEmpty, pick } from "../logic/data.js";
-import { toFragment } from "../logic/links.js";
+import { ruleFragment } from "../logic/links.js";
 import { brief, plan, pullRequest } from "../logic/markdown.js";
 import { checkAnswers, isCurrent, migrate } from "../logic/migration.js";
-import { changedAdvice, writeRecord } from "../logic/records.js";
+import { changedAdvice, recordComment, ruleRecord, writeRecord } from "../logic/records.js";
 import { resultView } from "../logic/view.js";
 import { codeBlock, copyButton } from "./code.js";
 import { fold, h, linkButton, namedFold, prose } from "./elements.js";
 import { isStarted, replacementOf } from "./job.js";
 
+const recordedRules = (app) => app.state.rules.filter((rule) => rule === app.rule || isStarted(rule));
+
+// A rule that another fix covers has only its comment.
 function jobMarkdown(app) {
-  const operation = ({ answers, typed, history = [] }) => {
+  const text = ({ answers, typed, history }) => {
     const { valid } = checkAnswers(answers);
     const view = resultView(valid);
-    const link = app.address ? `${app.address}#${toFragment({ answers: valid })}` : "";
+    const link = app.address ? `${app.address}#${ruleFragment({ answers: valid })}` : "";
     return pullRequest(view, typed, link, changedAdvice(view.result, history));
   };
-  return recordedOperations(app).map(operation).join("\n");
-}
-
-function recordedOperations(app) {
-  const operations = [app.state, ...app.state.others].filter(isStarted);
-  return operations.filter((one) => operations.length === 1 || !replacementOf(app, one));
+  const blocks = (rule) => [...(replacementOf(app, rule) ? [] : [text(rule)]), recordComment(ruleRecord(rule))];
+  return recordedRules(app).flatMap(blocks).join("\n");
 }
 
 export function briefSection(app) {
@@ -30,18 +29,18 @@ export function briefSection(app) {
     const { valid } = checkAnswers(answers);
     return plan(resultView(valid), typed, migrate(valid));
   };
-  return briefBox(app, app.state.others, () => recordedOperations(app).map(planOf));
+  return briefBox(app, app.others, () => recordedRules(app).filter((rule) => !replacementOf(app, rule)).map(planOf));
 }
 
-// Shows the descriptions that the button copies with `plans()`: this operation's, and those of the `others`.
+// Shows the descriptions that the button copies with `plans()`: this rule's, and those of the `others`.
 export function briefBox(app, others, plans) {
   const earlier = others.map(({ description }) => description).filter(Boolean);
-  const text = () => brief([...earlier, app.state.description].join("\n"), plans());
-  const input = ({ target }) => (app.state.description = target.value);
+  const text = () => brief([...earlier, app.rule.description].join("\n"), plans());
+  const input = ({ target }) => (app.rule.description = target.value);
   const fallback = h("pre", { hidden: true, tabindex: 0 });
   return namedFold("wrapped.brief", "Share with a colleague or assistant", false,
     earlier.map((description) => h("p.caption", h("b", "Your description of another rule: "), description)),
-    h("label.field", "Your description (optional)", h("textarea", { rows: 1, input, change: () => app.amend({}) }, app.state.description)),
+    h("label.field", "Your description (optional)", h("textarea", { rows: 1, input, change: () => app.amend({}) }, app.rule.description)),
     h("p", copyButton(data.strings.brief.label, text, fallback)),
     h("p.caption", "Someone who can see your code can fit this result to it. This copies your description, your answers and the complete result. Nothing is sent anywhere."),
     fallback);
@@ -60,13 +59,13 @@ export function recordSection(app, view) {
   const markdown = h("span", jobMarkdown(app));
   const field = ([key, label]) => {
     const input = ({ target }) => {
-      app.amend({ typed: { ...app.state.typed, [key]: target.value } });
+      app.amend({ typed: { ...app.rule.typed, [key]: target.value } });
       markdown.textContent = jobMarkdown(app);
     };
     const placeholder = key === "invariant" && (view.case?.invariant ?? "");
-    return h("label.field", label, h("input", { type: "text", value: app.state.typed[key] ?? "", placeholder, input }));
+    return h("label.field", label, h("input", { type: "text", value: app.rule.typed[key] ?? "", placeholder, input }));
   };
-  return namedFold("record", "Record for your pull request", Object.values(app.state.typed).some(Boolean),
+  return namedFold("record", "Record for your pull request", Object.values(app.rule.typed).some(Boolean),
     h("p.soft", "Describe your own operation, so that the record still makes sense in a month. Every field is optional."),
     h("div.columns", [["name", "Name of the operation"], ...Object.entries(data.strings.team_fields)].map(field)),
     namedFold("wrapped.preview", "Preview or copy the Markdown", false, codeBlock("Markdown", markdown)));
@@ -75,7 +74,7 @@ export function recordSection(app, view) {
 export function recordDownloads(app) {
   return h("div.actions",
     downloadButton("decision.md", () => jobMarkdown(app)),
-    downloadButton("decision.json", () => `${JSON.stringify(writeRecord(app.state), null, 1)}\n`));
+    downloadButton("decision.json", () => `${JSON.stringify(writeRecord(recordedRules(app)), null, 1)}\n`));
 }
 
 export function answersSection(app) {

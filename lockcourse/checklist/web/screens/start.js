@@ -1,19 +1,19 @@
 // The start screen: search, the situations by group, and the other entry points.
 import { caseOf } from "../logic/case.js";
 import { NO_RECIPE, RECIPE, data } from "../logic/data.js";
-import { checkSize } from "../logic/limits.js";
+import { checkCount, checkSize } from "../logic/limits.js";
 import { fromFragment } from "../logic/links.js";
 import { checkAnswers } from "../logic/migration.js";
 import { decodeText, readRecord } from "../logic/records.js";
-import { asksAboutALock, mentionsALock } from "../logic/review.js";
+import { asksAboutALock, mentionsALock, reviewSymptom } from "../logic/review.js";
 import { search } from "../logic/search.js";
 import { rememberedDraft } from "../storage.js";
 import { card, h, heading, linkButton, optionList, prose } from "./elements.js";
 import { isStarted, problemOf } from "./job.js";
-import { isOffered, noneOfThese, reviewCard, reviewSymptom, situationCard, viewAfter } from "./situation.js";
+import { isOffered, noneOfThese, reviewCard, situationCard, viewAfter } from "./situation.js";
 
 export function startScreen(app) {
-  const isFurther = app.state.others.some(isStarted);
+  const isFurther = app.others.some(isStarted);
   return h("div.start",
     heading(isFurther ? "What else must this job get right?" : data.title),
     h("p.intro", isFurther ? "Your earlier answers are kept, and the result will show the fixes together." : data.description),
@@ -33,7 +33,7 @@ function earlierAnswers(app) {
   } catch {
     return false; // The entry is damaged.
   }
-  const first = [draft, ...draft.others].find(isStarted);
+  const first = draft.rules.find(isStarted);
   return first && isOffered(app, caseOf(checkAnswers(first.answers).valid).recipe?.id) && h("p.box", "Your earlier answers are kept: ", first.typed.name ? `${first.typed.name}. ` : prose(`${problemOf(first)} `),
     linkButton("Continue with them", () => app.go(draft)));
 }
@@ -47,9 +47,9 @@ function situationGroup(app, group, title) {
 }
 
 function hitCard(app, { kind, id, title, detail }) {
-  if (kind === "pattern") return card(title, `Pattern in the catalogue: ${detail}`, () => app.go({ view: id }));
+  if (kind === "pattern") return card(title, `Pattern in the catalogue: ${detail}`, () => app.showPattern(id));
   if (kind === "recipe") return card(title, detail, () => app.begin({ [RECIPE]: id }));
-  return card(title, `General problem: ${detail}`, () => app.begin({ [RECIPE]: NO_RECIPE, problem: id }, { view: viewAfter(id) }));
+  return card(title, `General problem: ${detail}`, () => app.begin({ [RECIPE]: NO_RECIPE, problem: id }, {}, viewAfter(id)));
 }
 
 // Every search that mentions a lock offers the review. It comes first if the reader seems to have one.
@@ -65,7 +65,7 @@ function searchBox(app) {
   const list = h("div.hits");
   const status = h("p.soft", { role: "status" });
   const update = (query) => {
-    app.state.description = query;
+    app.rule.description = query;
     const cards = matchingCards(app, query);
     const message = query.trim().length > 2 ? matchCount(cards.length) : "";
     if (message && !cards.length) cards.push(reviewCard(app));
@@ -79,12 +79,12 @@ function searchBox(app) {
   };
   const input = ({ target }) => update(target.value);
   const placeholder = "For example: our Stripe webhook sometimes arrives twice and credits the wallet twice";
-  update(app.state.description);
+  update(app.rule.description);
   return [
     h("label.field.describe",
       "Describe what goes wrong, or what you are building",
       h("span.soft", "Type a few words, or paste an error message or a whole paragraph. The text stays in your browser."),
-      h("textarea", { rows: 2, placeholder, input, keydown }, app.state.description)),
+      h("textarea", { rows: 2, placeholder, input, keydown }, app.rule.description)),
     status,
     list, // next in the tab order
     h("p.review-offer", "Did your lock fail, or is it enough? ", linkButton(data.review.texts.title, () => app.go({ view: "review" }))),
@@ -102,12 +102,16 @@ function recordOpener(app) {
     const [file] = target.files;
     try {
       checkSize(file.size);
-      app.go({ view: "result", description: "", ...readRecord(decodeText(await file.arrayBuffer())) });
+      const saved = readRecord(decodeText(await file.arrayBuffer()));
+      // While the user adds a rule, the file's rules join the earlier ones.
+      const rules = app.state.rules.toSpliced(app.state.current, 1, ...saved.rules);
+      checkCount(rules, "rules");
+      app.go({ rules, view: saved.view });
     } catch ({ message }) {
-      error.textContent = `Cannot open ${file.name}. ${message}. Choose a JSON file saved by this checklist.`;
+      error.textContent = `Cannot open ${file.name}. ${message}. Choose a file that this checklist saved, or for an older Markdown record, its JSON file.`;
       target.value = "";
     }
   };
-  const input = h("input", { type: "file", accept: ".json", hidden: true, change });
+  const input = h("input", { type: "file", accept: ".json,.md", hidden: true, change });
   return [linkButton("Open a saved record", () => input.click()), input, error];
 }

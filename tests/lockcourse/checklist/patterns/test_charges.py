@@ -24,7 +24,7 @@ class Checkout:
 
     def pay(self, card, outcome):
         self.outcome = outcome
-        return self.worker.call("charge_order", self.worker.db, self, self.order, card)
+        return self.worker.call("charge_order", self.worker.db, self, self.order, card, None)
 
     def settle_first(self, outcome):
         key = self.calls[0][0]

@@ -79,7 +79,7 @@ def mark_paid(worker: Any) -> None:
 
 def book_room(worker: Any) -> None:
     period = scenario("no_overlap")["period"](20, 22)
-    worker.call("book_room", worker.db, "form", 1, *period, lambda: None)
+    worker.call("book_room", worker.db, "form", 1, *period, lambda _: None)
 
 
 def fenced_write(worker: Any) -> None:
@@ -142,7 +142,7 @@ def test_snippet_that_saves_everything(stack: str) -> None:
     answers = {"recipe": "half_saved_order", "half_saved_order.missing": "rows"}
     view = result_view(answers | {"stack_framework": stack, "stack_database": "mysql"})
     source = view["lead"]["code"][0]["source"]
-    assert re.search(r"(\{|atomic\(\):)\n +(//|#) If you will write a row", source)
+    assert re.search(r"(\{|atomic\(\):)\n +(//|#) If you also update a parent row", source)
     source = re.sub("// Make your.*", "readersWrite($em ?? null);", source)
 
     def setup(lab: Any) -> None:
@@ -169,7 +169,7 @@ def test_a_pull_request_locks_before_it_writes_the_readers_row(database: str) ->
 def test_the_booking_invites_no_query_before_the_rooms_lock(file: str) -> None:
     """A model's eager load would fix the snapshot, and so hide the other booking."""
     source = (ROOT / "lockcourse/checklist/pull_requests/overlapping-bookings" / file).read_text()
-    order = ["Room::lockForUpdate()", "If you will write a row", "$booking = $room->bookings()->c"]
+    order = ["Room::lockForUpdate()", "If you also update", "$booking = $room->bookings()->c"]
     assert sorted(order, key=source.index) == order
 
 

@@ -40,7 +40,7 @@ def test_a_charged_order_stays_paid(framework, database, is_wrapped):
         worker.lab.sql("INSERT INTO orders VALUES (1, 'pending', 50)")
         worker.call("observe_orders")
         with pytest.raises(CodeError, match="Mail is down"):
-            worker.call("charge_order", SimpleNamespace(charge=lambda *_: "paid"), 1, "card")
+            worker.call("charge_order", SimpleNamespace(charge=lambda *_: "paid"), 1, "card", "7")
 
     name = wrapper("idempotency_key", framework, database) if is_wrapped else "value"
     with open_lab("idempotency_key", steps, framework, database, variant="charge") as lab:

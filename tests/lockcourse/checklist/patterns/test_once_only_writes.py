@@ -150,7 +150,7 @@ USES = [
     Use(PAYOUT, reject_after_payment, records=("paid", "rejected", "submitted")),
     Use(
         "idempotency_key",
-        lambda r: r.call("charge_order", r.gateway, 42, "card"),
+        lambda r: r.call("charge_order", r.gateway, 42, "card", "7"),
         "charge",
         resume=lambda r: r.call("resume_charges", r.gateway),
         setup="unpaid_order",

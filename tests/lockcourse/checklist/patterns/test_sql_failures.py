@@ -205,14 +205,15 @@ def test_booking_id_confirms_only_its_own_period(language, database):
         def attempt(end):
             times = scenario("no_overlap")["period"](10, end)
             return worker.call(
-                "book_room", worker.db, "b1", 1, *times, lambda: worker.effect("new")
+                "book_room", worker.db, "b1", 1, *times, lambda _: worker.effect("new")
             )
 
         return [attempt(12), attempt(12), attempt(13)]
 
     with open_lab("no_overlap", language, database, workers="A", check=lambda lab: "") as lab:
         lab.run(book)
-        assert lab.results["A"] == [True, True, False]
+        booking_id = lab.value("SELECT MAX(id) FROM bookings")
+        assert lab.results["A"] == [booking_id, booking_id, None]
         assert lab.effects == ["new"]
 
 

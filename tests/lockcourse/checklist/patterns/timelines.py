@@ -14,6 +14,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import databases, sce
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 
 SELECTS_THE_CLOCK = re.compile(r"(UNIX_TIMESTAMP|unixepoch|now)\(\)\S* FROM")
+SCRATCH_DATABASE = re.compile(r"\bpattern_[0-9a-f]{12}\b")
 UNIX_TIME = re.compile(r"\b\d{10}\b")
 
 
@@ -43,6 +44,7 @@ def recorded(lab, outcome):
             reply = "nil" if reply is None else reply
             reply = "OK" if reply is True and text.startswith("SET ") else reply
         texts = [part.replace(f"{lab.folder}/", "") for part in (text, describe(reply))]
+        texts = [SCRATCH_DATABASE.sub("shop", part) for part in texts]
         steps.append([worker, kind, *(" ".join(part.split()) for part in texts)])
     return {"steps": on_a_fixed_clock(steps, int(lab.now)), "outcome": outcome}
 

@@ -127,7 +127,7 @@ foreach (['19.99' => 1999, '0.29' => 29, '20.00' => 2000, '99999999.99' => 99999
 foreach (['19.995' => RoundingNecessaryException::class, 1999 => RuntimeException::class] as $total => $error) {
     newOrder();
     $order->total = $total;
-    same($error, get_debug_type(thrown(fn () => $service->pay($order, 'tok_1'))));
+    same($error, get_debug_type(thrown(fn () => $service->pay($order, 'tok_1', null))));
     expect([], charges: 0, paid: false);
 }
 
@@ -238,7 +238,7 @@ same(['refunded' => 1999, 'paid' => 900], Payment::oldest('id')->pluck('amount',
 // A slow retry succeeds after the provider has declined its key, and another card has paid.
 newOrder('lost request', function () use ($service) {
     $service->settle(Payment::sole(), succeeded: false);
-    $service->pay($GLOBALS['order'], 'tok_2');
+    $service->pay($GLOBALS['order'], 'tok_2', null);
 
     return 'succeeded';
 });
@@ -253,7 +253,7 @@ newOrder('lost request', 'lost request', 'lost request', function () use ($servi
     return 500;
 });
 foreach (range(1, 3) as $number) {
-    $service->pay(Order::create(['product_id' => 1, 'total' => '19.99']), 'tok_1');
+    $service->pay(Order::create(['product_id' => 1, 'total' => '19.99']), 'tok_1', null);
 }
 runSchedulerAfter(5);
 same(['pending', 'paid', 'failed'], Payment::orderBy('id')->pluck('status')->all());

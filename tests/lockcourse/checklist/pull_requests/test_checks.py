@@ -13,7 +13,7 @@ from tests.tiers import repeat_unless
 #: Phrases that show that the check fails through the intended race, and not through another fault.
 RACES = {
     "cache-stampede": ['"POST REPORT_URL/sales []" happened twice'],
-    "lock-expires": ["happened twice", "Expired lease"],
+    "lock-expires": ["happened twice", "Expired lease", "Pass a TTL above your slowest run"],
     "oauth-refresh": ['refresh_token=refresh-1" happened twice'],
     "two-editors": ["the query returns the row (1)", "both got 200"],
     "charged-twice": ["POST PAYMENT_URL/charges", "happened twice"],
@@ -25,8 +25,8 @@ RACES = {
     "last-item": ["stock -1"],
     "overlapping-bookings": ["both got 201", "The room is taken."],
 }
-#: Their traces fit other fixes too, so their reports name none.
-WITHOUT_ADVICE = {"cache-stampede", "double-submit", "oauth-refresh", "two-editors"}
+#: Their reports name no pattern, because the trace fits several or the lock's library has the fix.
+WITHOUT_ADVICE = {"cache-stampede", "double-submit", "lock-expires", "oauth-refresh", "two-editors"}
 #: A Redis lock and a unique index. CI runs the others without a search, in the neighbouring files.
 SEARCHED_IN_CI = {"cache-stampede", "find-or-create"}
 

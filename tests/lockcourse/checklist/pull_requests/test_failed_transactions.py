@@ -33,14 +33,13 @@ REQUESTS = {
     "two-editors": ("PUT", "/api/articles/1", {"body": "New", "version": 1}),
     "webhook-twice": ("POST", "/api/webhooks/top-up", {"id": "evt_1", "wallet": 1, "amount": 5}),
 }
-#: Edits for Laravel 10, which lacks a trait and a facade, and would need DBAL 3 to change a column.
+#: Edits for Laravel 10, which lacks a trait, and would need DBAL 3 to change a column.
 BACKPORTS = {
     "job-before-commit": (
         "app/Jobs/SendReceipt.php",
         "use Queueable;",
         r"use \Illuminate\Bus\Queueable, \Illuminate\Foundation\Bus\Dispatchable;",
     ),
-    "charged-twice": ("routes/console.php", "Schedule::call", "false && Schedule::call"),
     "webhook-twice": (
         "database/migrations/2026_01_01_000000_make_webhook_event_id_unique.php",
         "['mysql', 'mariadb']",

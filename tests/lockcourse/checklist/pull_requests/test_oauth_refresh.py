@@ -101,5 +101,6 @@ def test_a_dropped_connection_loses_the_token_only_during_the_refresh(database, 
 @pytest.mark.repeat
 @needs("mysql")
 def test_a_crash_during_the_refresh_makes_the_next_worker_send_the_spent_token(tmp_path):
-    search = Application(tmp_path, "oauth-refresh").explore(*CHECK, "--faults", "A!")
+    crash = "--faults", "A!", "--replay", "A A A A A A! " + "B " * 8  # A stops before its UPDATE.
+    search = Application(tmp_path, "oauth-refresh").explore(*CHECK, *crash)
     search.expect("violated", "refresh_token=refresh-1", "crash")

@@ -198,12 +198,6 @@ class Shop:
 
     def check_out(self, cart, card="good", address="old", fault=None):
         worker, self.provider.fault = self.worker, fault
-        retried = worker.sql(
-            "SELECT order_id FROM charge_attempts"
-            f" WHERE status = 'pending' AND created_at > {worker.lab.now - 7200}"
-        )
-        if retried and says(self.view, "answer a new checkout by showing that order"):
-            return f"see order {retried[0][0]}"
         self.place_order(cart, address)
         if says(self.view, "save any corrected address"):
             unpaid = f"id = {cart} AND status = 'pending'"
@@ -212,7 +206,7 @@ class Shop:
         if differs and says(self.view, "refuse a repeat whose address differs"):
             return "already ordered"
         with suppress(CodeError):
-            return worker.call("charge_order", worker.db, self.provider, cart, card)
+            return worker.call("charge_order", worker.db, self.provider, cart, card, "7")
         return "confirming"
 
     def place_order(self, cart, address):
@@ -243,7 +237,6 @@ def test_a_checkout_survives_an_outage_and_takes_a_correction(framework, databas
         shop = Shop(worker, view)
         for cart, fault in [(1, "outage"), (2, "lost reply")]:
             assert shop.check_out(cart, fault=fault) == "confirming"
-            assert shop.check_out(99) == f"see order {cart}"
             assert shop.resume_after(301) == []
 
         assert shop.check_out(3, card="expired") == "declined"
@@ -252,7 +245,7 @@ def test_a_checkout_survives_an_outage_and_takes_a_correction(framework, databas
         assert shop.check_out(3) == "already ordered"  # A replay of the first form.
         assert worker.lab.value("SELECT address FROM orders WHERE id = 3") == "new"
 
-        # A cancelled order is not charged, and its attempt stops blocking the customer.
+        # A cancelled order is not charged, and its attempt does not block another purchase.
         shop.check_out(4, fault="outage")
         worker.sql("UPDATE orders SET status = 'cancelled' WHERE id = 4")
         assert shop.resume_after(301) == shop.resume_after(7200) == [(4, "pending")]
@@ -268,8 +261,8 @@ config(['services.payments.url' => 'http://provider.test']);
 Http::fakeSequence()->pushStatus(503)->pushStatus(402)->push(['status' => 'succeeded']);
 $service = new App\Services\PaymentService;
 $newOrder = fn () => App\Models\Order::create(['product_id' => 1, 'total' => '19.99']);
-$unknown = $service->pay($newOrder(), 'tok_1');
-$declined = $service->pay($newOrder(), 'tok_2');
+$unknown = $service->pay($newOrder(), 'tok_1', null);
+$declined = $service->pay($newOrder(), 'tok_2', null);
 
 DB::table('orders')->update(['cancelled_at' => now()]);
 Illuminate\Support\Carbon::setTestNow($unknown->created_at->addMinutes(6));
@@ -291,52 +284,3 @@ def test_the_pull_request_keeps_a_cancelled_payment_for_a_person(tmp_path, datab
     condition = "whereNull('paid_at')", "whereNull(['paid_at', 'cancelled_at'])"
     application.replace("app/Services/PaymentService.php", *condition)
     application.run(CANCEL_AND_PRUNE, database)
-
-
-#: One customer checks out again during each fault. Prints the charges that each fault led to.
-CHECK_OUT_AGAIN = r"""
-config(['services.payments.url' => 'http://provider.test']);
-Http::fake(function ($request) use (&$fault, &$charges) {
-    if ($fault !== 'outage') {
-        $charges[$request->header('Idempotency-Key')[0]] = true;
-    }
-    return Http::response(['status' => 'succeeded'], $fault ? 503 : 200);
-});
-$checkOut = function () use ($showsPendingOrder) {
-    if ($showsPendingOrder && App\Models\Payment::where('status', 'pending')->exists()) {
-        return 'shown';
-    }
-    $order = App\Models\Order::create(['product_id' => 1, 'total' => '19.99']);
-    return status('POST', "/api/orders/$order->id/pay", ['card_token' => 'tok_1']);
-};
-$resumeAfter = function ($minutes) {
-    Illuminate\Support\Carbon::setTestNow(now()->addMinutes($minutes));
-    (new App\Services\PaymentService)->resume();
-};
-Illuminate\Support\Carbon::setTestNow(now());
-foreach (['outage', 'lost reply'] as $fault) {
-    $charges = [];
-    same(409, $checkOut());
-    $fault = null;
-    $checkOut();
-    $resumeAfter(6);
-    $counts[] = count($charges);
-}
-
-$fault = 'outage';
-$checkOut();
-$fault = null;
-$resumeAfter(61);
-same(204, $checkOut(), 'A payment in review does not block the customer.');
-echo json_encode($counts);
-"""
-
-
-@pytest.mark.repeat
-@on_each("mysql")
-@pytest.mark.parametrize("follows, charges", [("true", [1, 1]), ("false", [2, 2])])
-def test_the_pull_request_needs_its_step_for_a_new_checkout(tmp_path, database, follows, charges):
-    view = view_of("charged_twice", "laravel", provider="key", identity="yes")
-    assert says(view, "`pending` payment, answer a new checkout by showing that order")
-    script = f"$showsPendingOrder = {follows}; {CHECK_OUT_AGAIN}"
-    assert Application(tmp_path, "charged-twice").run(script, database) == charges

@@ -77,7 +77,7 @@ def test_a_checkout_charges_once_although_the_provider_forgets_its_key(
     def click(worker, error="500"):
         order = order_for_cart(worker) if identity == "yes" else order_for_token(worker)
         with pytest.raises(CodeError, match=error):
-            worker.call("charge_order", worker.db, worker.lab.state["provider"], order, "card")
+            worker.call("charge_order", worker.db, worker.lab.state["provider"], order, "card", "7")
 
     def two_days(worker):
         provider = worker.lab.state["provider"]

@@ -177,14 +177,14 @@ def test_the_checks_follow_the_likely_causes_and_are_in_the_manual() -> None:
     assert "Other causes" not in review_text(review_view({}))
 
 
-def test_each_other_cause_opens_under_the_number_in_the_result(
+def test_each_cause_opens_under_the_number_in_the_result(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
     view = review_view(STUCK)
-    listed = review_text(view).partition("Other causes:")[2]
-    for number, cause in enumerate(view["sections"]["other"], start=1):
-        assert f"\n{number}. {cause['title']}" in listed
+    for number, cause in enumerate([*view["sections"]["likely"], *view["sections"]["other"]], 1):
         replies = ["=WithoutOverlapping", "=stays busy", "=Wasted work", "4", str(number)]
         output = converse(*replies, start="review", interactive=True)[1]
-        assert f"\n{cause['title']}\n   How to tell" in output.partition("Which cause")[2]
+        listed, _, opened = output.partition("Which cause")
+        assert f"\n{number}. {cause['title']}" in listed
+        assert f"\n{cause['title']}\n   How to tell" in opened

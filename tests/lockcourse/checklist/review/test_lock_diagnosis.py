@@ -169,9 +169,10 @@ def test_a_fix_that_could_hide_a_stuck_lock_says_to_delete_its_key():
 
 def test_a_review_is_saved_reopened_and_checked():
     code, text = converse(*STUCK_JOB, "s", "", "=Finish", start="review", interactive=True)
-    assert code == 0 and "expireAfter" in text
-    code, reopened = converse("=other causes", run=terminal.reopen, path="lock-review.md")
+    assert code == 0
+    code, reopened = converse(run=terminal.reopen, path="lock-review.md", interactive=True)
     assert code == 0 and reopened.partition("What next?")[0] in text and "Other causes:" in reopened
+    assert load(Path("lock-review.md").read_text("utf-8")).review
     assert check_file("lock-review.json")[0] == 0
 
     record = json.loads(Path("lock-review.json").read_text())
@@ -198,11 +199,12 @@ def unsaved_answers(text):
 
 
 def test_every_cause_is_named_and_opens_on_its_own():
-    replies = [*STUCK_JOB, "=other causes", "=Redis loses", "=Finish"]
+    replies = [*STUCK_JOB, "=Open a cause", "=Redis loses", "=Finish"]
     result, _, opened = converse(*replies, start="review", interactive=True)[1].partition(
         "What next?"
     )
     assert all(cause.title in result for cause in opening().locks["laravel_job"].causes.values())
+    assert "How to tell" not in result
     assert "noeviction" in opened and opened.count("How to tell") == 1
     assert "lost" in ids("other", lock="laravel_lock", symptom="none")
 

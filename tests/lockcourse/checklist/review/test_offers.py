@@ -30,6 +30,7 @@ def last_menu(*replies: str, interactive: bool = True) -> str:
         ("select_for_update oversells", True),
         ("lock has no effect", True),
         ("deadlock found when trying to get lock", False),
+        ("Serialization failure: 1213 Deadlock found when trying to get lock", False),
         ("cron job runs twice on two servers", False),
     ],
 )
@@ -81,3 +82,20 @@ def test_the_check_of_a_row_lock_replaces_an_only_result() -> None:
     assert "We already lock rows" in last_menu(*replies, "b")
     both = (*DEADLOCK, *LARAVEL, "=I will describe", *first, *ROW_LOCK)
     assert re.search("Rule 3 of 3: .*existing row", converse(*both, interactive=True)[1], re.S)
+
+
+def test_an_answer_does_not_lead_back_to_a_rejected_situation() -> None:
+    rejected = ("charged twice", "=customer is charged twice", "=not my situation")
+    replies = (*rejected, "double click", "=A double click", "=It charges the customer")
+    text = converse(*replies, interactive=True)[1]
+    assert "ruled out" in text and "Your situation is now" not in text
+    assert "charged_twice" in converse(*replies, "=after all", interactive=True)[1].splitlines()[-1]
+
+
+def test_a_person_whose_lock_failed_gets_the_diagnosis_first() -> None:
+    chosen = ("long job outlives its lock", "=A long job outlives")
+    assert "Cache::lock" in last_menu(*chosen)
+    assert "only waste work" in last_menu(*chosen, "=Skip the diagnosis")
+    assert "only waste work" in last_menu(*chosen, interactive=False)
+    review = ("=Cache::lock", "=same time", "=Wasted work")
+    assert "It is a queued job" in last_menu(*chosen, *review, chosen[1])

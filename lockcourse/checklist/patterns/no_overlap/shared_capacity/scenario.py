@@ -30,7 +30,7 @@ def setup(lab):
 
 def book(worker):
     period = midnight(1), midnight(5)
-    booked = worker.call("book_unit", worker.db, worker.name, 1, *period, lambda: None)
+    booked = worker.call("book_unit", worker.db, worker.name, 1, *period, lambda _: None)
     return "booked" if booked else "full"
 
 

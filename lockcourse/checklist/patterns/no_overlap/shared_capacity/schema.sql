@@ -32,12 +32,12 @@ CREATE INDEX bookings_room_type ON bookings (room_type_id, ends_at);
 
 -- begin excerpt
 -- if laravel django
-ALTER TABLE bookings ADD token VARCHAR(255) NULL; -- The booking ID from the form.
+ALTER TABLE bookings ADD token VARCHAR(255) NULL; -- From the form.
 -- elif mysql mariadb
--- The booking ID from the form. Binary, so that IDs are case-sensitive.
+-- From the form. Binary, so that tokens are case-sensitive.
 ALTER TABLE bookings ADD token VARBINARY(255) NULL;
 -- else
-ALTER TABLE bookings ADD token VARCHAR(255) NULL; -- The booking ID from the form.
+ALTER TABLE bookings ADD token VARCHAR(255) NULL; -- From the form.
 -- endif
 CREATE UNIQUE INDEX bookings_token ON bookings (token);
 -- end excerpt

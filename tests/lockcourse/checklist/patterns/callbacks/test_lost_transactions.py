@@ -1,4 +1,4 @@
-"""The library notes' remedies for a rollback that the framework has missed in the reader's code."""
+"""The remedies for a rollback that the framework has missed in the reader's code."""
 
 import json
 import subprocess
@@ -10,6 +10,7 @@ import pytest
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.result import result_view
+from lockcourse.checklist.view.shared_steps import STEPS
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
 from tests.lockcourse.checklist.patterns.harness.rollbacks import CONFLICT, DEADLOCK
 from tests.lockcourse.checklist.recipes.paths import paths
@@ -18,7 +19,7 @@ from tests.php_stacks import current_php
 from tests.requirements import php_of
 
 APPLICATION = Path(__file__).with_name("lost_transactions.php")
-LISTENER = block("notes", "class CloseLostTransaction")
+LISTENER = (STEPS / "CloseLostTransaction.php").read_text("utf-8")
 CREDIT = render("idempotent_consumer", "symfony", "mysql")
 SAVE_ORDERS = "work([fn ($message) => saveOrder($message->id)]);"
 ON_MYSQL = pytest.param("mysql", marks=pytest.mark.needs("current-php", "mysql"))
@@ -199,7 +200,8 @@ def test_the_resolver_lets_laravel_10_recover_from_error_1020(shop, has_resolver
         ("balance_overdrawn", "php", "mysql", set()),
     ],
 )
-def test_only_affected_results_link_to_the_notes(recipe, framework, database, notes):
+def test_only_affected_results_get_the_remedies(recipe, framework, database, notes):
     stack = {"stack_framework": framework, "stack_database": database}
     view = str([result_view(path | stack) for path in paths(recipe)])
-    assert {one for one in ("messenger", "tests-with-dama") if f".md#{one}" in view} == notes
+    words = {"messenger": "class CloseLostTransaction", "tests-with-dama": ".md#tests-with-dama"}
+    assert {one for one in words if words[one] in view} == notes

@@ -22,7 +22,7 @@ UPDATE = "UPDATE parents SET total = total + 1 WHERE id = 1"
 INVITATION = re.compile(r"(?:\.\.\.  )?(?:#|//) Once: record that.*")
 #: The same, in listings whose only invitation is the comment about the foreign key.
 ONLY_WARNED = ("pessimistic_locking/find_or_create", "unique_constraint/vote")
-WARNING = re.compile(r"(?:#|//) If you will write a row.*")
+WARNING = re.compile(r"(?:#|//) If you also update a parent row.*")
 SAVES_RESULT = re.compile(r"so save your result.*(\n +)")
 
 

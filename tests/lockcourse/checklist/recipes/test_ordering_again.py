@@ -1,0 +1,251 @@
+"""A customer sees an error and places a new order. The advice must not charge both."""
+
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+
+from lockcourse.checklist.code.folders import DATABASES, LANGUAGES
+from lockcourse.checklist.code.scenario import Case, CodeError
+from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
+from tests.lockcourse.checklist.patterns.harness.worker import Worker
+from tests.lockcourse.checklist.pull_requests.application import Application, on_each
+from tests.lockcourse.checklist.recipes.test_checkouts import shown_code, view_of
+from tests.tiers import repeat_unless
+
+MINUTE, HOUR, DAY = 60, 3600, 86400
+
+on_every_stack = pytest.mark.parametrize(
+    "framework, database",
+    [
+        pytest.param(*one, marks=requirements(*one) + repeat_unless(one == ("laravel", "mysql")))
+        for one in ((language, database) for language in LANGUAGES for database in DATABASES)
+    ],
+)
+
+
+class Shop:
+    """A checkout that calls `charge_order()`, and a provider that charges once for each key."""
+
+    def __init__(self, worker: Worker) -> None:
+        self.worker, self.last_order, self.fault = worker, 0, ""
+        self.charges: set[str] = set()
+        self.last_key = ""
+
+    def charge(self, cents: int, card_token: str, idempotency_key: str) -> str:
+        fault, self.fault, self.last_key = self.fault, "", idempotency_key
+        if fault == "decline":
+            return "declined"
+        if fault == "3-D Secure":
+            return "pending"
+        if fault != "lost request":
+            self.charges.add(idempotency_key)
+        if fault:
+            raise CodeError("RuntimeException", "Timed out")
+        return "paid"
+
+    def call(self, function: str, *arguments: object) -> object:
+        return self.worker.call(function, self.worker.db, *arguments)
+
+    def pay(self, order: int, customer: str | None = "ana") -> object:
+        try:
+            return self.call("charge_order", self, order, "card", customer)
+        except CodeError as error:
+            if "Timed out" not in error.message:
+                raise
+            return "error"
+
+    def order(self, fault: str = "", customer: str | None = "ana", cents: int = 50) -> object:
+        self.fault = fault
+        self.last_order += 1
+        self.worker.lab.sql(f"INSERT INTO orders VALUES ({self.last_order}, 'pending', {cents})")
+        return self.pay(self.last_order, customer)
+
+    def wait(self, seconds: int) -> None:
+        self.worker.lab.advance(seconds)
+        self.call("resume_charges", self)
+
+
+def at_once(shop: Shop) -> None:
+    assert [shop.order("lost request"), shop.order()] == ["error", "ordered_before"]
+    assert shop.call("unseen_order", "ana", 50) == 1
+    shop.wait(5 * MINUTE)
+    assert len(shop.charges) == 1
+
+
+def after_an_abandoned_3d_secure_page(shop: Shop) -> None:
+    assert shop.order("3-D Secure") == "pending"
+    shop.worker.lab.advance(2 * HOUR - MINUTE)
+    assert shop.order() == "ordered_before"
+    shop.wait(2 * MINUTE)
+    assert shop.pay(2) == "paid"
+    assert len(shop.charges) == 1
+
+
+def after_the_scheduler_has_charged(shop: Shop) -> None:
+    shop.order("lost request")
+    shop.call("mark_seen", 1)  # The order's page does not show it as paid yet.
+    shop.wait(5 * MINUTE)
+    shop.wait(5 * MINUTE)
+    assert [shop.order(), shop.pay(2), shop.order()] == ["ordered_before"] * 3
+    assert len(shop.charges) == 1
+    shop.call("mark_seen", 1)
+    assert shop.order() == "paid"
+
+
+def before_a_delayed_request_arrives(shop: Shop) -> None:
+    shop.order("lost request")
+    delayed, shop.fault = shop.last_key, "lost request"
+    shop.wait(5 * MINUTE)
+    assert shop.order() == "ordered_before"
+    shop.charges.add(delayed)
+    shop.wait(10 * MINUTE)
+    assert shop.order() == "ordered_before"
+    assert len(shop.charges) == 1
+    assert shop.worker.lab.sql("SELECT id FROM orders WHERE status = 'paid'") == [(1,)]
+
+
+def as_another_purchase(shop: Shop) -> None:
+    assert [shop.order("decline"), shop.order(), shop.order()] == ["declined", "paid", "paid"]
+    for customer in ("ana", None, ""):
+        assert shop.order("lost request", customer) == "error"
+    assert shop.order(cents=70) == "paid"
+    for customer in ("ben", None, ""):  # Automatic payments, and guests without an ID
+        assert shop.order(customer=customer) == "paid"
+
+
+def after_a_retry_has_shown_the_success(shop: Shop) -> None:
+    shop.order("lost reply")
+    shop.wait(5 * MINUTE)
+    assert [shop.pay(1), shop.order()] == ["paid", "paid"]
+
+
+def after_three_days(shop: Shop) -> None:
+    shop.order("lost request")
+    shop.wait(5 * MINUTE)
+    shop.wait(3 * DAY - 6 * MINUTE)
+    assert shop.order() == "ordered_before"
+    shop.wait(2 * MINUTE)
+    assert shop.order() == "paid"
+
+
+STORIES = [
+    at_once,
+    after_an_abandoned_3d_secure_page,
+    after_the_scheduler_has_charged,
+    before_a_delayed_request_arrives,
+    as_another_purchase,
+    after_a_retry_has_shown_the_success,
+    after_three_days,
+]
+
+
+def open_lab(pattern: str, variant: str, framework: str, database: str) -> Lab:
+    options = {"workers": "A", "variant": variant, "wrap_in_transaction": False}
+    return Lab(pattern, Case("again", print, lambda lab: "", **options), framework, database)
+
+
+@on_every_stack
+def test_with_a_key_only_a_repeat_of_an_unseen_order_is_refused(
+    framework: str, database: str
+) -> None:
+    with open_lab("idempotency_key", "charge", framework, database) as lab:
+        for story in STORIES:
+            lab.run(lambda worker, story=story: story(Shop(worker)))
+
+
+@pytest.mark.repeat
+@on_every_stack
+def test_two_new_orders_are_refused_while_the_scheduler_charges_the_first(
+    framework: str, database: str
+) -> None:
+    def setup(lab: Lab) -> None:
+        lab.sql("INSERT INTO orders VALUES (1, 'pending', 50), (2, 'pending', 50)")
+        lab.sql("INSERT INTO orders VALUES (3, 'pending', 50)")
+        lab.sql(
+            "INSERT INTO charge_attempts (id, order_id, cents, card_token, status, unseen_by,"
+            f" created_at) VALUES ('key', 1, 50, 'card', 'pending', 'ana', {int(lab.now) - 300})"
+        )
+
+    def work(worker: Worker) -> object:
+        shop = Shop(worker)
+        return shop.wait(0) if worker.name == "A" else shop.pay({"B": 2, "C": 3}[worker.name])
+
+    def check(lab: Lab) -> str:
+        assert lab.sql("SELECT order_id, status FROM charge_attempts") == [(1, "paid")]
+        return "Only the first order is charged."
+
+    case = Case("race", work, check, setup, workers="ABC", variant="charge")
+    with Lab("idempotency_key", case, framework, database) as lab:
+        sweep(lab, work, ["switch", "alternate"], False)
+
+
+@pytest.mark.slow
+@on_each()
+def test_the_pull_request_refuses_only_a_repeat_of_an_unseen_order(
+    tmp_path: Path, database: str
+) -> None:
+    stories = Path(__file__).with_name("ordering_again.php")
+    Application(tmp_path, "charged-twice").run(f"require '{stories}';", database)
+
+
+class ProviderWithLookup:
+    """Loses each request, unless the test adds it to `charges`."""
+
+    def __init__(self) -> None:
+        self.sent: list[str] = []
+        self.charges: set[str] = set()
+
+    def send(self, reference: str, payload: str) -> str:
+        self.sent.append(reference)
+        raise CodeError("RuntimeException", "Timed out")
+
+    def look_up(self, reference: str) -> str:
+        return "done" if reference in self.charges else "missing"
+
+
+@on_every_stack
+def test_with_a_lookup_the_scheduler_settles_a_charge_and_never_sends_it(
+    framework: str, database: str
+) -> None:
+    main = view_of("charged_twice", framework, database, provider="lookup", identity="yes")
+    provider, results = ProviderWithLookup(), {}
+
+    def save(outcome: str, reference: str, payload: str) -> None:
+        results[reference] = outcome
+
+    def steps(worker: Worker) -> None:
+        def click(reference: str) -> None:
+            worker.call("record_request", worker.db, reference, "50")
+            with suppress(CodeError):
+                worker.call("send_or_reconcile", worker.db, reference, provider, save)
+
+        def wait(seconds: int) -> list[str]:
+            worker.lab.advance(seconds)
+            return sorted(worker.call("resume_requests", worker.db, "c-", provider, save))
+
+        worker.call("record_request", worker.db, "c-crashed", "50")
+        for reference in ("c-lost", "c-lost", "c-delayed"):
+            click(reference)
+        assert wait(5 * MINUTE) == ["c-crashed", "c-delayed", "c-lost"]
+        provider.charges.add("c-delayed")
+        assert wait(HOUR) == ["c-crashed"]
+        click("c-forgotten")
+        assert wait(3 * DAY) == ["c-crashed", "c-forgotten"]
+
+    with open_lab("reconciliation", main["parts"][0]["variant"], framework, database) as lab:
+        lab.run(steps)
+    assert provider.sent == ["c-lost", "c-delayed", "c-forgotten"]
+    assert results == {"c-lost": "rejected", "c-delayed": "done"}
+
+
+@pytest.mark.parametrize("identity", ["yes", "no"])
+def test_without_a_key_or_a_lookup_no_scheduler_sends_a_charge(identity: str) -> None:
+    charge = view_of("charged_twice", "django", provider="neither", identity=identity)
+    assert "def claim_and_send(" in shown_code(charge)
+    cart = view_of("cart_ordered_twice", "django", effects="charge_without_key", identity=identity)
+    for view in (charge, cart):
+        advice = str([view["steps"], [one["text"] for one in view["lead"]["companions"]]])
+        assert "stalled_deliveries" in advice and "resume_deliveries" not in advice

@@ -1,0 +1,102 @@
+"""One record holds every rule of an operation, and each rule is kept or replaced as a whole."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from lockcourse.checklist import check_file, load, terminal
+from lockcourse.checklist.draft import Draft
+from lockcourse.checklist.model import catalogue
+from lockcourse.checklist.saved import MAX_RULES, changes
+from lockcourse.checklist.view.result import result_view
+from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.test_terminal import converse
+
+RENEWAL = next(paths("lock_expires_mid_job"))
+STOCK = next(paths("last_item_oversold"))
+
+
+@pytest.fixture(autouse=True)
+def empty_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def rule(answers: dict[str, str], **typed: str) -> Draft:
+    draft = Draft()
+    draft.answers, draft.typed = dict(answers), typed
+    return draft
+
+
+def two_rules() -> Draft:
+    first = rule(RENEWAL, name="Import --> <b>Größe</b>", owner="Zoë")
+    first.review = {"lock": "laravel_lock", "symptom": "overlap", "cost": "waste"}
+    first.others = [rule(STOCK, name="Stock", writers="Checkout\n<!-- lock-lab {} -->")]
+    return first
+
+
+def reopened(source: str) -> Draft:
+    draft = Draft()
+    draft.restore(load(source))
+    return draft
+
+
+@pytest.mark.parametrize("form", ["pr", "adr"])
+def test_the_json_and_the_markdown_each_reopen_with_every_rule(form: str) -> None:
+    written = two_rules().record(form)
+    assert written.markdown.count("\n## Decision\n") == 2
+    assert written.markdown.count("status: ") == (form == "adr")
+    assert 'lock-lab {"' not in written._repr_markdown_()
+    for source in written.json, written.markdown, written.markdown.replace("\n", "\r\n> "):
+        assert reopened(source).record(form) == written
+
+
+def test_a_rule_that_another_fix_covers_is_kept_without_its_advice() -> None:
+    every_path = (path for recipe in catalogue().recipes for path in paths(recipe))
+    draft = rule(next(one for one in every_path if result_view(one)["case"]["replaces"]))
+    draft.others = [rule(next(paths(draft.decision.view["case"]["replaces"][0])))]
+    text = draft.record("pr").markdown
+    assert text.count("\n## Decision\n") == 1 and len(load(text).others) == 1
+
+
+@pytest.mark.parametrize("file", ["job.json", "job.md"])
+def test_check_reads_every_rule_of_the_file_that_it_is_given(file: str) -> None:
+    two_rules().save("job")
+    assert check_file(file)[0] == 0
+    Path(file).write_bytes(Path(file).read_bytes().replace(b'"conditional_update"', b'"outbox"'))
+    code, lines = check_file(file)
+    assert code == 1 and lines[0].startswith("Rule 1: The design is unchanged")
+    assert lines[1].startswith("Rule 2: The advice has changed")
+
+
+def test_a_damaged_rule_is_never_dropped_silently() -> None:
+    written = two_rules().record("pr")
+    whole = json.loads(written.json)
+    damaged = None, [{"format": 1}], [whole], whole["also"] * MAX_RULES
+    for source in written.markdown[:-40], *(json.dumps(whole | {"also": one}) for one in damaged):
+        assert changes(load(source))[0] == 2
+    draft = reopened(json.dumps(whole | {"review": {"lock": "kept"}}))
+    assert draft.review == {} and "kept" in draft.record().json
+
+
+def test_the_terminal_reopens_every_rule_and_can_remove_the_first() -> None:
+    two_rules().record("pr").save("job")[1].unlink()
+    replies = "=Rule 1: Remove this rule", "=Save", ""
+    assert "Rule 2 of 2" in converse(*replies, run=terminal.reopen, path="job.md")[1]
+    saved = load(Path("stock.json").read_text("utf-8"))
+    assert (saved.answers, saved.others) == (STOCK, []) and "owner" not in saved.typed
+
+
+def test_another_situation_starts_with_empty_fields() -> None:
+    replies = "=not my situation", "last item oversold", "=buy the last item", "q"
+    text = converse(*replies, page=rule(RENEWAL, name="Import"))[1]
+    assert load(text.splitlines()[-1]).typed == {}
+
+
+@pytest.mark.parametrize(("cost", "count"), [("=wrong balance", 1), ("=Wasted work", 2)])
+def test_a_review_replaces_only_a_result_that_it_contradicts(cost: str, count: int) -> None:
+    review = "=Review it", "=our lock library", "=Cache::lock", "=same time", cost
+    text = converse(*review, "=A long job outlives", "q", page=rule(RENEWAL, name="Import"))[1]
+    saved = load(text.splitlines()[-1])
+    assert len([saved, *saved.others]) == count and saved.typed == {"name": "Import"}
+    assert ("lock_expires_mid_job.harm" in saved.answers) == (count == 2)
