@@ -1,4 +1,4 @@
-"""The code review quiz. The opening round saves its answers; the closing round explains both."""
+"""The code review quiz. Both rounds keep the first attempt, and the closing one explains them."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from pathlib import Path
 
 import ipywidgets as widgets
 
+from labkit import choices
 from labkit.database_setting import my_language
 from labkit.fold import fold
 from labkit.stored_widget import StoredWidget
@@ -22,6 +23,8 @@ from locklab.engine.model.writing import write_atomically
 #: Readers keep this file across upgrades, so it may lack the lines and have retired titles.
 FILE = Path("my-review.json")
 _LINES = "faulty lines"
+#: The names in `labkit.choices` of an unfinished opening round, and of the closing round.
+_OPENING_CHOICE, _CLOSING_CHOICE = "quiz-opening", "quiz-closing"
 YES, NO = "merge it", "do not merge it"
 
 CODE_STYLE = (
@@ -68,6 +71,11 @@ class _Ballot(widgets.VBox):
             return Answer(YES)
         return Answer(NO, self.line.value) if self.verdict.value and self.line.value else None
 
+    def fill_in(self, answer: Answer) -> None:
+        self.verdict.value = answer.verdict
+        if answer.line in dict(self.line.options).values():
+            self.line.value = answer.line
+
     def _ask_for_line(self, _: object) -> None:
         self.line.layout.display = "" if self.verdict.value == NO else "none"
 
@@ -78,41 +86,137 @@ def merge_or_not(*, answers: bool = False) -> StoredWidget:
     Args:
         answers: show the closing round, in `my_language()`. It explains both rounds when complete.
     """
-    snippets = closing_round(LANGUAGES[my_language()]) if answers else OPENING
-    file = FILE.absolute()
-    first_attempt = not _load(file)
-    status = widgets.HTML()
-    ballots = {snippet: _Ballot(snippet) for snippet in snippets}
-
-    def update(_: object) -> None:
-        chosen = {snippet: ballot.answer for snippet, ballot in ballots.items() if ballot.answer}
-        if len(chosen) < len(snippets):
-            message = f"You have answered {len(chosen)} of {len(snippets)}."
-            for number, ballot in enumerate(ballots.values(), 1):
-                if ballot.verdict.value and not ballot.answer:
-                    message += f" Choose the faulty line of pull request {number}."
-        elif answers:
-            message = _results(chosen, _load(file))
-        elif first_attempt:
-            message = _save(file, chosen)
-        else:
-            message = (
-                "Chapter 10b will use the answers from your first attempt. To start over, "
-                f"delete {FILE} and run this cell again."
-            )
-        status.value = f'<div role="status" style="line-height:1.5">{message}</div>'
-
+    language = LANGUAGES[my_language()] if answers else ""
+    snippets = closing_round(language) if answers else OPENING
+    quiz = _ClosingRound(language) if answers else _OpeningRound()
     questions = [question(number, snippet) for number, snippet in enumerate(snippets, 1)]
-    controls = []
-    for html, ballot in zip(questions, ballots.values(), strict=True):
-        ballot.verdict.observe(update, "value")
-        ballot.line.observe(update, "value")
-        controls += [widgets.HTML(html), ballot]
     return StoredWidget(
-        [*controls, status],
+        quiz.controls,
         plain=f"Code review quiz: would you merge these {len(snippets)} pull requests?",
         static="".join(questions) + _static_footer(snippets, closing=answers),
     )
+
+
+class _Round:
+    """The ballots of one round, filled in with the answers that the reader has given before."""
+
+    def __init__(self, snippets: Sequence[Snippet], given: _Answers) -> None:
+        self._ballots = {snippet: _Ballot(snippet) for snippet in snippets}
+        self._status = widgets.HTML()
+        self._is_final = False
+        self.controls = []
+        for number, (snippet, ballot) in enumerate(self._ballots.items(), 1):
+            if snippet in given:
+                ballot.fill_in(given[snippet])
+            ballot.verdict.observe(self._on_change, "value")
+            ballot.line.observe(self._on_change, "value")
+            self.controls += [widgets.HTML(question(number, snippet)), ballot]
+        self.controls.append(self._status)
+
+    @property
+    def _chosen(self) -> _Answers:
+        return {snippet: each.answer for snippet, each in self._ballots.items() if each.answer}
+
+    @property
+    def _is_complete(self) -> bool:
+        return len(self._chosen) == len(self._ballots)
+
+    def _submit(self) -> None:
+        """Save the ballots, and tell the reader the outcome."""
+        raise NotImplementedError
+
+    def _on_change(self, _: object) -> None:
+        if not self._is_final:
+            self._submit()
+
+    def _say(self, html: str) -> None:
+        self._status.value = f'<div role="status" style="line-height:1.5">{html}</div>'
+
+    def _say_what_is_missing(self, problem: str) -> None:
+        message = f"You have answered {len(self._chosen)} of {len(self._ballots)}."
+        for number, ballot in enumerate(self._ballots.values(), 1):
+            if ballot.verdict.value and not ballot.answer:
+                message += f" Choose the faulty line of pull request {number}."
+        self._say(f"{message} {escape(problem)}".strip())
+
+    def _finish(self, html: str) -> None:
+        self._is_final = True
+        for ballot in self._ballots.values():
+            ballot.verdict.disabled = ballot.line.disabled = True
+        self._say(html)
+
+
+class _OpeningRound(_Round):
+    """It reveals nothing, so the reader can change their answers until the cell runs again."""
+
+    def __init__(self) -> None:
+        self._file = FILE.absolute()
+        first_attempt = _load(self._file)
+        super().__init__(OPENING, first_attempt or _load_ballots(_OPENING_CHOICE, OPENING))
+        if first_attempt:
+            self._finish(
+                "Chapter 10b will use the answers from your first attempt. To start over, "
+                f"delete {escape(str(self._file))} and run this cell again."
+            )
+
+    def _submit(self) -> None:
+        if self._is_complete:
+            self._say(_save(self._file, self._chosen))
+            choices.save(_OPENING_CHOICE, None)  # so that deleting the file starts over
+        else:
+            self._say_what_is_missing(_save_ballots(_OPENING_CHOICE, self._chosen))
+
+
+class _ClosingRound(_Round):
+    """Its last answer reveals the solutions, and so makes all the answers final."""
+
+    def __init__(self, language: str) -> None:
+        self._file = FILE.absolute()
+        # Line numbers refer to the code in one language, so a round that has begun keeps its own.
+        match choices.load(_CLOSING_CHOICE):
+            case {"language": str(begun_in)} if begun_in in LANGUAGES.values():
+                language = begun_in
+        snippets = closing_round(language)
+        super().__init__(snippets, _load_ballots(_CLOSING_CHOICE, snippets))
+        if self._is_complete:
+            self._show_results("")
+
+    def _submit(self) -> None:
+        saved = _load_ballots(_CLOSING_CHOICE, list(self._ballots))
+        if len(saved) == len(self._ballots):  # The reader has finished in another notebook.
+            self._finish(_results(saved, _load(self._file)))
+            return
+        problem = _save_ballots(_CLOSING_CHOICE, self._chosen)
+        if self._is_complete:
+            self._show_results(problem)
+        else:
+            self._say_what_is_missing(problem)
+
+    def _show_results(self, problem: str) -> None:
+        note = problem or (
+            "Your first answers count. To start over, delete "
+            f"{choices.FOLDER.as_posix()}/{_CLOSING_CHOICE}.json and run this cell again."
+        )
+        self._finish(f"{_results(self._chosen, _load(self._file))}<p>{escape(note)}</p>")
+
+
+def _load_ballots(name: str, snippets: Sequence[Snippet]) -> _Answers:
+    """Read what `_save_ballots` wrote, ignoring anything missing or damaged."""
+    saved = choices.load(name)
+    entries = saved.get("answers") if isinstance(saved, dict) else None
+    answers = {}
+    for snippet in snippets:
+        match entries.get(snippet.title) if isinstance(entries, dict) else None:
+            case {"verdict": verdict, "line": int() | None as line} if verdict in (YES, NO):
+                answers[snippet] = Answer(verdict, line)
+    return answers
+
+
+def _save_ballots(name: str, chosen: _Answers) -> str:
+    """Return a message for the reader if saving failed, and otherwise ""."""
+    language = next((snippet.language for snippet in chosen), None)
+    answers = {snippet.title: vars(answer) for snippet, answer in chosen.items()}
+    return choices.save(name, {"language": language, "answers": answers})
 
 
 def _load(file: Path) -> _Answers:

@@ -22,6 +22,7 @@ class StoredWidget(widgets.VBox):
         self, controls: Sequence[Any], *, plain: str, static: str | Callable[[], str]
     ) -> None:
         super().__init__(list(controls))
+        self.add_class("ll-widget")  # workbook.js keeps its keys from editing the notebook
         self._plain = plain if len(plain) <= 110 else plain[:109] + "…"
         self._static = static
 

@@ -21,6 +21,16 @@ from lockcourse.workbook.files import ONE_HOUR
 APPENDIX = ("examples/README.md", "container/README.md", "CHANGELOG.md", "CONTRIBUTING.md")
 #: The chapters send readers to these files, so a site without a link to GitHub must have them too.
 LISTINGS = ("examples/listings/[!.]*", "lockcourse/checklist/code/includes/mariadb_transaction.php")
+#: Pages that earlier releases published, and where their subject is now. Their addresses must work.
+MOVED_PAGES = {
+    "docs/database-server.md": "databases.md#use-your-own-server",
+    "docs/earlier-releases.md": "../CHANGELOG.md#earlier-releases",
+    "docs/errata.md": "../CHANGELOG.md#earlier-releases",
+    "docs/lock-store.md": "command-line.md#check-a-redis-server",
+    "docs/measuring.md": "benchmarks.md#measure-a-change",
+    "docs/publishing.md": "website.md#hosting",
+    "docs/upgrading.md": "install.md#update",
+}
 _ORPHAN = "---\norphan: true\n---\n"
 
 
@@ -39,6 +49,7 @@ def pages(root: Path) -> dict[str, str]:
         "patterns.md": _patterns(),
         "faults.md": _page("Bug catalogue", ["Find a bug by its symptom."]),
         "quiz.md": _page("Code review quiz", (snippet.title for snippet in OPENING)),
+        **{page: _moved(target) for page, target in MOVED_PAGES.items()},
         **{f"cases/{fault}.md": _bug_class(fault) for fault in faults.FAULTS},
         **{
             f"{file.relative_to(root).as_posix()}.md": _listing(file.relative_to(root), root)
@@ -73,6 +84,11 @@ def _page(title: str, paragraphs: Iterable[str]) -> str:
 
 def _toctree(caption: str, entries: list[str]) -> str:
     return "\n".join(["```{toctree}", f":caption: {caption}", ":glob:", *entries, "```"])
+
+
+def _moved(target: str) -> str:
+    notice = _page("This page has moved", [f"[Continue to its new place]({target})."])
+    return f"---\norphan: true\nnosearch: true\n---\n{notice}"
 
 
 def _bug_class(fault: str) -> str:

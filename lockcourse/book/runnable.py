@@ -21,7 +21,7 @@ from lockcourse.book.widgets.assets import shared_and
 from lockcourse.exercises.php_forms import forms
 from lockcourse.site.frame import json_script
 
-_ASSETS = ("cell.css", "cell-draft.js", "cell-output.js", "cell-runner.js", "cell.js")
+_ASSETS = shared_and("cell.css", "cell-draft.js", "cell-output.js", "cell-runner.js", "cell.js")
 #: Cells that have moved to another chapter, and the chapter under which readers' edits are saved.
 _MOVED_CELLS = {Place("10c-your-own-case", "own-case"): "10-decide"}
 

@@ -62,7 +62,7 @@ def describe(answer: Sequence[object], database: object) -> str:
     """Say what a grader was given, as in "Graded php/01-spend.php on MySQL."."""
     if names := [f"{getattr(part, '__name__', '')}()" for part in answer if callable(part)]:
         subject = f"the Python function{'s' if len(names) > 1 else ''} {' and '.join(names)}"
-    elif answer and _is_php_file(answer[0]):
+    elif is_php_file(answer):
         subject = str(answer[0])
     else:
         subject = "the answer in this cell"
@@ -70,5 +70,7 @@ def describe(answer: Sequence[object], database: object) -> str:
     return f"Graded {subject} on {server.name}." if server else f"Graded {subject}."
 
 
-def _is_php_file(answer: object) -> bool:
-    return isinstance(answer, str | os.PathLike) and str(answer).lower().endswith(".php")
+def is_php_file(answer: Sequence[object]) -> bool:
+    """Whether a grader was given the path of a PHP file."""
+    path = answer[0] if answer else None
+    return isinstance(path, str | os.PathLike) and str(path).lower().endswith(".php")

@@ -28,6 +28,14 @@ def fold(title: str, text: str, *, is_open: bool = False) -> str:
     )
 
 
+def file_heading(graded: str) -> str:
+    """Return the line above a mark, given the sentence that names the graded file."""
+    return (
+        f'<p style="margin:0 0 .4em"><b>{escape(graded)}</b> '
+        "The result is for the file as you last saved it, not for the code in this cell.</p>"
+    )
+
+
 def graded_php(code: str) -> str:
     """Return the listing of a PHP file, in the page's own colors, or "" if there is none."""
     if not code:

@@ -86,6 +86,8 @@ class Mark:
         excerpt: a preformatted listing of the lines at which an error occurred.
         output: what the answer printed, unless the trace has it.
         graded: a sentence that names what was graded, such as the file and the database.
+        is_about_file: whether a file was graded. Then `graded` comes first, or the verdict would
+            seem to be about the code in the cell.
         php: the content of the PHP file that was graded, because the cell shows only Python.
         explains_errors: whether the sentence describes an unusual situation, without which an
             error in the code would make no sense to the learner.
@@ -103,6 +105,7 @@ class Mark:
     php: str = ""
     explains_errors: bool = False
     blamed: tuple[int, str] | None = None
+    is_about_file: bool = False
 
     def __post_init__(self) -> None:
         interrupts.raise_if_cell_interrupted()  # an incomplete search must not lead to a mark
@@ -128,7 +131,8 @@ class Mark:
         return "\n".join(filter(None, parts))
 
     def _repr_html_(self) -> str:
-        parts = [aside(self.graded), mark_html.listing(self.excerpt)]
+        heading = mark_html.file_heading(self.graded) if self.is_about_file else ""
+        parts = ["" if heading else aside(self.graded), mark_html.listing(self.excerpt)]
         output, has_timeline = self.output, False
         if self.trace is not None and self.trace.steps and not self.solved:
             output, has_timeline = output or self.trace.output, True
@@ -139,7 +143,7 @@ class Mark:
         is_short = output.count("\n") < _UNFOLDED_OUTPUT_LINES
         parts.append(mark_html.fold("Output", output, is_open=is_short))
         parts.append(mark_html.graded_php(self.php))
-        return result_html(
+        return heading + result_html(
             self._status,
             self.sentence,
             trace=self._trace_text(),

@@ -49,7 +49,8 @@ def tracked(item_id: str) -> Callable[[Grader], Grader]:
                 problem = progress.save(folder, item_id, progress.SOLVED)
             if problem:
                 print(problem, file=sys.stderr)
-            return replace(mark, graded=f"{languages.describe(answer, database)} {remark}".strip())
+            graded = f"{languages.describe(answer, database)} {remark}".strip()
+            return replace(mark, graded=graded, is_about_file=languages.is_php_file(answer))
 
         vars(grade)["item_id"] = item_id
         return grade

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from redis import RedisError
+
 from lockcourse.questions import Choice, Question
 from locklab.engine.explore import explore
+from locklab.engine.replay import replay
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import ServiceTimeout, service
 
@@ -39,6 +42,20 @@ def _cause_of_double_charge() -> str:
     return "none"
 
 
+def _acquire_or_resend(me: Me) -> bool:
+    token = me.token()
+    try:
+        return bool(me.redis.set("lock:order:42", token, nx=True, ex=10))
+    except RedisError:
+        return bool(me.redis.set("lock:order:42", token, nx=True, ex=10))
+
+
+def _who_acquires() -> str:
+    results: dict[str, object] = {}
+    replay(_acquire_or_resend, "A? A B", check=lambda lab: results.update(lab.returned))
+    return next((worker for worker in "AB" if results[worker]), "nobody")
+
+
 QUESTIONS = {
     "07-lookup": Question(
         "A retries only if the provider reports no charge. Can the card still be charged twice?",
@@ -62,5 +79,27 @@ QUESTIONS = {
             ),
         ],
         _cause_of_double_charge,
+    ),
+    "07-acquire": Question(
+        "The lock is free. A's reply is lost, and A sends SET NX again. Then B tries. "
+        "Who works on the order?",
+        [
+            Choice(
+                "A",
+                "A, because the lock contains its token",
+                "NX only checks whether the key exists. It does not compare the tokens.",
+            ),
+            Choice(
+                "B",
+                "B, because A's attempt failed",
+                "Only the reply was lost. Redis created the key, so B finds the lock busy.",
+            ),
+            Choice(
+                "nobody",
+                "Neither of them",
+                "A's first SET created the key, so both A's retry and B find the lock busy.",
+            ),
+        ],
+        _who_acquires,
     ),
 }

@@ -88,8 +88,8 @@ def write_top_pages(folder: Path, book: bool = False) -> None:
 
 def decision(book: bool = False) -> str:
     """Render the checklist with the site's layout and navigation."""
-    errata = "docs/errata.html" if book else source(repository(), "docs/errata.md")
-    body = content(chapters=chapter_url("{chapter}", repository(), book), errata=errata)
+    manual = "docs/{page}.html" if book else source(repository(), "docs/{page}.md")
+    body = content(chapters=chapter_url("{chapter}", repository(), book), manual=manual)
     return page(TITLE, body, about=DESCRIPTION, here="decide.html", scripts=scripts(), book=book)
 
 

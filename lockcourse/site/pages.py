@@ -9,6 +9,7 @@ from urllib.parse import quote
 
 from lockcourse import bugs as faults
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.designs import design_for
 from lockcourse.bugs.snippets import Snippet
 from lockcourse.bugs.stories import STORIES
 from lockcourse.bugs.symptoms import SYMPTOMS, SYNONYMS
@@ -52,7 +53,6 @@ def bug_class(
     content = (
         f'<p class="kind"><a href="../faults.html#{fault}">{fault}: {escape(title)}</a>{others}</p>'
         f"{''.join(_case(case, exports.get(case.name)) for case in cases)}"
-        f'<p><a class="main" href="../decide.html">What to build instead</a></p>'
         f"<p>{_chapter_link(fault, repository, book)}</p>"
         f'<h2 id="cases">Cases in this class</h2>'
         f'<nav class="cases" aria-labelledby="cases">{links}</nav>'
@@ -139,6 +139,8 @@ def _case(case: Case, export: CaseExport | None) -> str:
         f"<p><b>Fix:</b> {_with_code(STORIES[case.name].fix)}</p>"
         "<p>The fix removes the lines marked − and adds those marked +.</p>"
         f"{_diff(export.changes if export else changes(case))}"
+        f'<p><a class="main" href="../decide.html#{escape(design_for(case))}">'
+        "What to build instead</a></p>"
         f"<h2>Details</h2>{_details(case)}{_bounds(export) if export else ''}</article>"
     )
 

@@ -25,7 +25,7 @@ const stem = (word) => word.replace(word.length > 4 ? /(ing|ed|es|s|e)$/ : /s$/,
 const cases = [...document.querySelectorAll("#classes li")].map((item) => {
   const [title, cause, symptoms] = ["a", "p", ".more span"].map((part) => item.querySelector(part).textContent);
   const sentences = [title, cause, ...symptoms.split(" · ")].map((text) => new Set(words(text)));
-  return { item, sentences, names: [item.dataset.case, item.closest("section").querySelector("h2").id] };
+  return { item, sentences, names: [item.dataset.case, item.closest("section").querySelector("h2").id.toLowerCase()] };
 });
 const has = (word) => ({ sentences }) => sentences.some((sentence) => sentence.has(word));
 const weight = (word) => Math.log(1 + cases.length / (1 + cases.filter(has(word)).length));
@@ -36,7 +36,7 @@ const weight = (word) => Math.log(1 + cases.length / (1 + cases.filter(has(word)
 function search(text) {
   const terms = [...new Set(words(text))].map((word) => [word, weight(word)]);
   const sum = (matches) => terms.reduce((total, [word, value]) => total + (matches(word) ? value : 0), 0);
-  const relevance = (entry) => (entry.names.includes(text.trim()) ? 1000 :
+  const relevance = (entry) => (entry.names.includes(text.trim().toLowerCase()) ? 1000 :
     Math.max(...entry.sentences.map((sentence) => sum((word) => sentence.has(word)) / (1 + sentence.size / 50))) + sum((word) => has(word)(entry)) / 4);
   const ranked = cases.map((entry) => [relevance(entry), entry]).filter(([score]) => score).sort((a, b) => b[0] - a[0]);
   const best = ranked.filter(([score]) => score * 2 > ranked[0][0]).slice(0, 12).map(([, entry]) => entry);

@@ -30,8 +30,9 @@ class Bug(NamedTuple):
 QUESTIONS = (
     Question(
         "What is the invariant, and can the database enforce it?",
-        "State it in business terms, such as “each payment is credited exactly once”. Prefer a "
-        "unique constraint, a conditional update, or optimistic or pessimistic locking.",
+        "State it in business terms, such as “each payment is credited exactly once”, and list "
+        "everything that writes its data. Prefer a unique constraint, a conditional update, or "
+        "optimistic or pessimistic locking.",
     ),
     Question(
         "Is the lock acquired atomically, with a TTL?",

@@ -8,6 +8,8 @@ Each fact is an empty file beside the reader's notebooks, named after an ID in `
 Readers keep this folder across upgrades, so the format must not change. Files are only ever
 created, and their content is never read. Concurrent notebooks therefore need no lock, a crash
 cannot leave half an entry, and entries from another version of the workbook are left alone.
+
+The subfolder `choices/` belongs to `labkit.choices`.
 """
 
 import os

@@ -20,6 +20,20 @@ WEBHOOK = {
     "has_status": "no",
     "has_id": "yes",
 }
+#: A cell with a challenge that is won in four steps: both workers read, and then both write.
+STEPPER = """
+import labkit
+
+def deposit(me):
+    me.redis.set("balance", int(me.redis.get("balance") or 0) + 1)
+    return True
+
+def adds_up(lab):
+    if int(lab.redis.get("balance") or 0) != sum(lab.returned.values()):
+        return "a deposit was lost"
+
+display(labkit.be_the_scheduler(deposit, goal="Lose a deposit.", check=adds_up))
+""".strip()
 
 
 def notebook(folder: Path, *sources: str) -> Path:
@@ -61,3 +75,11 @@ def answer_checklist(root: Locator, **answers: str) -> None:
     while (choices := root.locator(".choices button")).count():
         value = answers[choices.first.get_attribute("name") or ""]
         root.locator(f".choices [value={value}]").press("Space")
+
+
+def choose_stack(root: Page | Locator, framework: str = "laravel") -> None:
+    """Fill in the checklist's stack screen with the keyboard: MySQL, Redis and this framework."""
+    for value in framework, "mysql", "yes":
+        for option in root.locator(f".stack [value={value}]").all():
+            option.press("Space")
+    root.get_by_role("button", name="Continue").press("Enter")

@@ -82,12 +82,18 @@ def test_a_challenge_is_won_and_its_fix_survives_the_attack(page):
     assert page.evaluate("events") == ["tried", "tried", "solved", "answered"]
     assert buttons.evaluate_all(BOXES) == places
     status = tap(stepper, "undo", "fix")
-    assert "2 of your 4 steps. The next is impossible" in status
+    assert "The fix stops this schedule: It ends after 2 of your 4 steps, because" in status
+    expect(stepper.get_by_text("With the fix")).to_be_visible()
     assert "No schedule reaches the goal" in status
     assert "decrby" in stepper.locator(".ll-code").inner_text()
     tap(stepper, "fix")
+    expect(stepper.get_by_text("With the fix")).to_have_count(0)
     assert stepper.get_by_text("Solved").is_visible()
     assert complaints(page) == []
+
+
+def test_the_fix_gets_no_credit_for_a_schedule_that_did_no_harm(page):
+    assert "Replayed on the fix:" in tap(page.locator("#stepper-goal"), "A", "fix")
 
 
 def test_a_solution_that_was_shown_is_no_win(page):
@@ -117,9 +123,11 @@ def test_the_language_switch_keeps_the_schedule_and_the_focus_and_is_saved(page)
     tap(stepper, "A", "A", "t", "B")
     expect(stepper.locator(".ll-held")).to_contain_text("B holds the lock")
     expect(note).to_be_hidden()
+    assert "language" not in stepper.locator(".ll-link").get_attribute("href")
     stepper.get_by_role("button", name="Show PHP").press("Enter")
     expect(stepper.get_by_role("button", name="Show Python")).to_be_focused()
     expect(stepper.locator(".ll-code [aria-current]")).to_contain_text(["->get(", "->set("])
+    assert "?language=php#" in stepper.locator(".ll-link").get_attribute("href")
     expect(stepper.locator(".ll-card").first).to_contain_text("$credit = 100")
     expect(stepper.get_by_text("no PHP version")).to_be_hidden()
     expect(note).to_be_visible()

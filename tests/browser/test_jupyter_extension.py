@@ -5,9 +5,12 @@ import pytest
 from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook, new_output
 from playwright.sync_api import expect
 
+from lockcourse.workbook.files import RECORD
 from lockcourse.workbook.regenerate import METADATA
 from lockcourse.workbook.spoilers import END, fold_answers
+from locklab.engine.model.writing import write_atomically
 from tests.browser.conftest import CELLS, READY, RUN_ALL, SECONDS, TOKEN
+from tests.browser.helpers import STEPPER
 from tests.notebooks.rules import WIDGET_VIEW
 from tests.project.source import ROOT
 
@@ -16,7 +19,6 @@ pytestmark = pytest.mark.browser
 PANEL = "jupyterapp.shell.currentWidget"
 NOTE = "To continue, choose Run > Run All Cells."
 PROSE = "A paragraph.\n\n" * 40
-STEPPER = "import labkit\nlabkit.exercises.nb00.by_hand()"
 CHART = """
 from matplotlib.figure import Figure
 from labkit.charts import Chart
@@ -82,7 +84,8 @@ def saved_widget():
 def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapter):
     verdict = "display('top'); print('line\\n' * 80)"
     prose = [new_markdown_cell("A paragraph.\n\n" * 15), new_markdown_cell(PROSE)]
-    open_chapter(prose[0], new_code_cell(STEPPER), new_code_cell(verdict), prose[1])
+    challenge = new_code_cell(STEPPER, metadata={"jupyter": {"source_hidden": True}})
+    open_chapter(prose[0], challenge, new_code_cell(verdict), prose[1])
     page.get_by_role("paragraph").first.click()
     for _ in range(2):
         page.keyboard.press("Shift+Enter")
@@ -119,6 +122,77 @@ def test_shift_enter_shows_the_text_below_a_tall_output_before_moving_on(page, o
     expect(page.locator(".jp-Cell:focus")).to_contain_text("The conclusion.")
 
 
+def test_keys_in_a_widget_save_and_move_on_but_do_not_edit(page, open_chapter, clone):
+    sources = [STEPPER, "labkit.checklist()", "'The end'"]
+    open_chapter(*map(new_code_cell, sources))
+    page.evaluate(RUN_ALL)
+    page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
+    for part in (page.get_by_role("button", name="Hint"), page.locator(".ll-goal")):
+        part.click()
+        page.keyboard.press("b")
+    page.locator(".ll-widget").nth(1).locator("input, textarea").first.click()
+    with page.expect_response(
+        lambda reply: reply.request.method == "PUT" and ".ipynb" in reply.url
+    ):
+        page.keyboard.press("Control+s")
+    saved = nbformat.read(clone / "my-notebooks" / "01.ipynb", 4)
+    assert [cell.source for cell in saved.cells] == sources
+    page.keyboard.press("Shift+Enter")
+    expect(page.locator(".jp-Cell:focus")).to_contain_text("The end")
+    page.keyboard.press("b")
+    expect(page.locator(".jp-Cell")).to_have_count(4)
+
+
+def test_a_reset_shows_in_the_open_notebook_but_keeps_unsaved_edits(page, open_chapter, clone):
+    open_chapter(new_code_cell("import labkit"))
+    file = clone / "my-notebooks" / "01.ipynb"
+    editor = page.locator(".jp-Cell .cm-content")
+    editor.fill("unsaved")
+    write_atomically(file, file.read_text())
+    reload = page.get_by_role("alert").get_by_role("button", name="Reload")
+    expect(reload).to_be_visible()
+    expect(editor).to_have_text("unsaved")
+    reload.click()
+    expect(editor).to_have_text("import labkit")
+    write_atomically(file, file.read_text().replace("import labkit", "fresh"))
+    expect(editor).to_have_text("fresh")
+
+
+def test_a_win_and_the_language_survive_a_restart(page, open_chapter, clone):
+    (clone / "my-notebooks" / RECORD).touch()
+    hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
+    ids = ("setup", "no-lock", "naive-lock", "challenge-naive")
+    open_chapter(new_code_cell("\n".join(cell.source for cell in hour.cells if cell.id in ids)))
+    page.evaluate(RUN_ALL)
+    page.get_by_role("button", name="Show PHP").click()
+    expect(page.get_by_role("button", name="Show Python")).to_be_visible()
+    page.get_by_label("Schedule", exact=True).fill("A B " * 5)
+    page.keyboard.press("Enter")
+    page.get_by_text("That took 10 steps").wait_for()
+
+    page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
+    expect(page.get_by_text(NOTE)).to_contain_text("Solved before")
+    page.wait_for_function(READY)
+    page.evaluate(RUN_ALL)
+    expect(page.get_by_role("button", name="Show Python")).to_be_visible()
+
+
+@pytest.mark.parametrize("program", ["lab_server"])  # Jupyter Notebook edits it in another tab
+def test_running_a_cell_saves_the_open_php_file(page, open_chapter, clone):
+    file = clone / "my-notebooks" / "php" / "01.php"
+    file.parent.mkdir()
+    file.write_text("saved")
+    open_chapter(new_code_cell("print('Graded', open('php/01.php').read())  # labkit"))
+    open_file = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
+    page.evaluate(open_file, f"{clone.name}/my-notebooks/php/01.php")
+    editor = page.locator(".jp-FileEditor .cm-content")
+    expect(editor).to_have_text("saved")
+    editor.fill("edited")
+    page.get_by_role("tab", name="01.ipynb").click()
+    page.locator(".jp-Cell .cm-content").press("Shift+Enter")
+    expect(page.locator(".jp-OutputArea-output")).to_have_text("Graded edited")
+
+
 def run_from_the_menu(page, label="Run All Cells"):
     page.get_by_role("menuitem", name="Run", exact=True).click()
     page.get_by_role("menu").get_by_text(label).first.click()
@@ -144,7 +218,7 @@ def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chap
     place.evaluate("node => node.scrollIntoView({block: 'center'})")
     top = place.bounding_box()["y"]
     run_from_the_menu(page, label)
-    page.get_by_role("alert").get_by_text("A cell failed with ZeroDivisionError").wait_for()
+    page.get_by_role("alert").get_by_text("A cell failed with ZeroDivisionError.").wait_for()
     page.wait_for_function(
         f"node => Math.abs(node.getBoundingClientRect().y - {top}) < 3", arg=place.element_handle()
     )
@@ -152,6 +226,28 @@ def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chap
 
     page.get_by_role("button", name="Show the cell").press("Enter")
     expect(page.get_by_text("division by zero")).to_be_in_viewport()
+
+
+@pytest.mark.repeat
+def test_run_all_holds_a_growing_output_and_withdraws_its_notice(page, open_chapter):
+    short = new_output("stream", text="line\n" * 8)
+    growing = new_code_cell("print('line\\n' * 80)  # labkit", outputs=[short])
+    prose = [new_markdown_cell(PROSE) for _ in range(2)]
+    open_chapter(prose[0], growing, prose[1], new_code_cell("oops"), new_code_cell("oops = 1"))
+    output = page.locator(".jp-OutputArea").first
+    page.evaluate(f"{PANEL}.content.scrollToItem(1)")
+    expect(output).to_be_in_viewport()
+    output.evaluate("node => node.scrollIntoView()")
+    top = output.bounding_box()["y"]
+    run_from_the_menu(page)
+    notice = page.get_by_role("alert").get_by_text("NameError, so the cells below it did not run")
+    expect(notice).to_be_visible()
+    page.wait_for_function(
+        f"node => Math.abs(node.getBoundingClientRect().y - {top}) < 3", arg=output.element_handle()
+    )
+    page.evaluate(f"{PANEL}.model.cells.get(3).sharedModel.setSource('0')")
+    run_from_the_menu(page)
+    expect(notice).to_have_count(0)
 
 
 @pytest.mark.repeat
@@ -281,7 +377,9 @@ def test_the_conclusion_of_a_prediction_appears_when_the_reader_answers(page, op
     conclusion = page.get_by_role("paragraph").filter(has_text="So 70 is left.")
     page.get_by_role("radio", name="70").check()
     assert not conclusion.is_visible()
-    page.get_by_role("button", name="Check my answer").press("Enter")
+    button = page.get_by_role("button", name="Check my answer")
+    expect(button).to_be_enabled()  # The kernel enables it, and press() does not wait for that.
+    button.press("Enter")
     expect(conclusion).to_be_visible()
 
 

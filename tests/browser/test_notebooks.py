@@ -3,7 +3,7 @@
 import pytest
 
 from tests.browser.conftest import READY, RUN_ALL
-from tests.browser.helpers import notebook
+from tests.browser.helpers import STEPPER, notebook
 from tests.project.source import ROOT
 from tests.tiers import repeat_unless
 
@@ -68,10 +68,7 @@ def test_dollar_signs_are_not_typeset_as_formulas(open_notebook, tmp_path):
 
 def test_the_stepper_and_the_checklist_work_in_firefox(lab_server, tab, tmp_path):
     # Use one cell, because JupyterLab removes off-screen cells from the DOM.
-    path = notebook(
-        tmp_path,
-        "from labkit import checklist, exercises\ndisplay(exercises.nb00.by_hand(), checklist())",
-    )
+    path = notebook(tmp_path, f"{STEPPER}\nlabkit.checklist()")
     tab.open(lab_server.add(path.read_text("utf-8"), path.name))
     tab.until("document.querySelector('.jp-NotebookPanel .jp-CodeCell')")
     # Headless Firefox never gets the focus, and JupyterLab runs only the focused notebook.

@@ -7,6 +7,7 @@ from dataclasses import replace
 from urllib.parse import urlsplit
 
 import pytest
+from playwright.sync_api import expect
 
 from lockcourse import bugs as faults
 from lockcourse.site import build_graph, build_site, embedding, previews
@@ -54,6 +55,7 @@ QUERIES = {
     "MySQL server has gone away": "reconnected-without-the-lock",
     "thundering herd": "all-ask-at-once",
     "F21": "two-durations",
+    "f21": "two-durations",
 }
 LOOKS = ({"theme": "card"}, {"theme": "live", "width": 360})
 #: Takes and returns JSON text, because Playwright transfers large objects slowly.
@@ -298,6 +300,14 @@ def test_a_bug_page_shows_its_story_code_and_fix_with_the_controls_on_the_first_
     assert page.evaluate("location.hash") == "#watch-without-multi/fix:AAAAtBA"
     page.reload()
     assert "pipe.multi()" in page.locator(".ll-code:visible").inner_text()
+
+
+def test_a_bug_page_leads_to_the_design_for_the_case_that_it_shows(visit):
+    designs = {"late-delete": "Redis lock with a TTL", "force-release": "Release only a lock that"}
+    for name, heading in designs.items():
+        page = visit(f"cases/F04.html#{name}")
+        page.get_by_role("link", name="What to build instead").click()
+        expect(page.get_by_role("heading", level=1)).to_contain_text(heading)
 
 
 def test_the_home_page_shows_a_lost_update_only_for_long_pauses(visit):

@@ -1,6 +1,7 @@
 """Keyboard use of the remaining widgets, and an axe-core accessibility check of all of them."""
 
 import pytest
+from playwright.sync_api import expect
 
 from lockcourse.bugs.snippets import CLOSING
 from tests.browser.helpers import complaints, notebook
@@ -18,7 +19,7 @@ OUTPUTS = ".jp-OutputArea-output"
 
 
 def answer_the_quiz(page):
-    """Merge all six with the keyboard; then think again about one, with the mouse."""
+    """Merge all six with the keyboard, which makes the answers final."""
     output = page.get_by_role("status").filter(has_text="You said")
     page.get_by_role("radio", name="merge it", exact=True).first.focus()
     for _ in range(6):
@@ -27,9 +28,7 @@ def answer_the_quiz(page):
     output.wait_for()
     assert output.get_by_text("You said: merge it").count() == 6
     assert output.get_by_text("✓").count() == sum(snippet.safe for snippet in CLOSING)
-    page.get_by_role("radio", name="do not merge it").nth(1).check()
-    page.get_by_label("Faulty line").nth(1).select_option(index=1)
-    output.get_by_text("✓ Build the nightly report").wait_for()
+    expect(page.get_by_role("radio", name="do not merge it").nth(1)).to_be_disabled()
 
 
 def choose_a_ttl(page):

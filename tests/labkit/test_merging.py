@@ -6,11 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from labkit.merging import NO, YES, merge_or_not
+from labkit import choices
+from labkit.merging import NO, YES, Answer, merge_or_not
 from lockcourse.bugs.snippets import CLOSING, OPENING, RETIRED, closing_round
 from lockcourse.exercises import settings
 from lockcourse.site.quiz import explanation
-from lockcourse.workbook.files import MODE_VARIABLE
+from lockcourse.workbook.files import MODE_VARIABLE, RECORD
 
 #: Written by the released quiz, for a reader who missed only "Edit a page".
 RELEASED_FILE = Path(__file__).with_name("released-review.json")
@@ -20,6 +21,12 @@ RELEASED_FILE = Path(__file__).with_name("released-review.json")
 def file(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     return tmp_path / "my-review.json"
+
+
+@pytest.fixture
+def readers_folder(tmp_path, monkeypatch):
+    monkeypatch.delenv(MODE_VARIABLE, raising=False)
+    (tmp_path / RECORD).touch()
 
 
 def vote(votes, *, closing=False):
@@ -72,6 +79,49 @@ def test_only_the_first_attempt_is_saved_with_its_lines():
     assert "You scored 6 of 6. In chapter 00, you scored 5 of 6." in result
     assert "because of line 3. That is the right verdict, but the wrong line." in result
     assert "did not ask" not in result
+
+
+def test_the_first_closing_score_stands(readers_folder):
+    unanswered = static_html(closing=True)
+    quiz, other_copy = merge_or_not(answers=True), merge_or_not(answers=True)
+    for ballot in quiz.children[1::2]:
+        ballot.verdict.value = YES
+    assert all(ballot.verdict.disabled for ballot in quiz.children[1::2])
+    other_copy.children[1].verdict.value = NO
+    assert "You scored 3 of 6." in other_copy.children[-1].value
+    assert "You scored 3 of 6." in vote(perfect(CLOSING), closing=True)
+    assert static_html(closing=True) == unanswered
+
+
+@pytest.mark.parametrize("closing", [False, True])
+def test_an_unfinished_round_continues_in_its_language(readers_folder, closing):
+    line = min((closing_round("Python") if closing else OPENING)[1].statements)
+    vote([YES, line], closing=closing)
+    code = merge_or_not(answers=closing).children[0].value
+    settings.save(settings.FILE, settings.Settings(language="php"))
+    quiz = merge_or_not(answers=closing)
+    assert quiz.children[0].value == code
+    answers = [ballot.answer for ballot in quiz.children[1::2]]
+    assert answers == [Answer(YES), Answer(NO, line), None, None, None, None]
+
+
+def test_the_opening_answers_are_shown_again_until_their_file_is_deleted(readers_folder, file):
+    vote([YES] * 6)
+    assert merge_or_not().children[1].answer == Answer(YES)
+    file.unlink()
+    assert merge_or_not().children[1].answer is None
+
+
+@pytest.mark.parametrize("text", ["{", "[]", '{"language": [], "answers": 1}'])
+def test_damaged_closing_answers_are_ignored(readers_folder, text):
+    choices.FOLDER.mkdir(parents=True)
+    (choices.FOLDER / "quiz-closing.json").write_text(text)
+    assert "You scored 3 of 6." in vote([YES] * 6, closing=True)
+
+
+def test_failure_to_save_the_closing_answers_is_reported(readers_folder):
+    choices.FOLDER.parent.touch()
+    assert "was not saved" in vote([YES] * 6, closing=True)
 
 
 def test_rejecting_everything_scores_three_at_best():

@@ -2,7 +2,8 @@
 
 import pytest
 
-from labkit.predicting import Prediction
+from labkit.predicting import Prediction, predict
+from lockcourse.workbook.files import MODE_VARIABLE, RECORD
 from locklab.engine.model.errors import LabkitError
 
 
@@ -21,6 +22,25 @@ def test_the_first_answer_counts():
     prediction.choose("4")
     prediction.choose("2")
     assert prediction.verdict == "Correct." and not prediction.missed
+
+
+def test_the_first_answer_survives_a_restart_but_stays_out_of_saved_outputs(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv(MODE_VARIABLE, raising=False)
+    (tmp_path / RECORD).touch()
+    first, other_copy = predict("01-crash"), predict("01-crash")
+    unanswered = first._repr_mimebundle_()["text/html"]
+    for index, widget in enumerate((first, other_copy)):
+        _, choices, button, _ = widget.children
+        choices.index = index
+        button.click()
+    for widget in (other_copy, predict("01-crash")):
+        _, choices, button, verdict = widget.children
+        assert choices.index == 0 and choices.disabled and button.disabled
+        assert verdict.value == first.children[-1].value != ""
+        assert widget._repr_mimebundle_()["text/html"] == unanswered
+    monkeypatch.setenv(MODE_VARIABLE, "update")
+    assert predict("01-crash").children[1].value is None
 
 
 def test_choices_can_have_custom_labels():

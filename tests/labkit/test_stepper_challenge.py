@@ -108,7 +108,7 @@ def test_a_correct_fix_replays_what_it_can_and_states_the_bounds():
     s = challenge("A A", fix=buy_atomically)
     s.click("Try the fix")
     assert s.schedule == "A"
-    assert s.shows("1 of your 2 steps. The next is impossible: A has already finished")
+    assert s.shows("It ends after 1 of your 2 steps, because A has already finished")
     assert s.shows("No schedule reaches the goal (2 workers, 1 pause, no injected failures).")
 
 

@@ -11,7 +11,7 @@ from lockcourse.book.cells import CodeCell
 from lockcourse.book.definitions import evaluate
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.exercises import readiness
-from lockcourse.workbook.files import MODE_VARIABLE
+from lockcourse.workbook.files import MODE_VARIABLE, RECORD
 from tests.labkit.test_stepper_view import Screen, screen
 from tests.project.source import ROOT
 
@@ -47,7 +47,7 @@ def text(shown: Screen) -> str:
 def new_kernel(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv(MODE_VARIABLE, raising=False)
-    monkeypatch.setattr(stepper, "_php_chosen", None)
+    monkeypatch.setattr(stepper, "_language_chosen", None)
     monkeypatch.setattr(stepper, "_views", set())
     monkeypatch.setattr(readiness, "problem_in_subprocess", lambda _: "")
 
@@ -103,18 +103,35 @@ def test_steppers_follow_a_new_language_setting_but_not_a_new_database(php_reade
     assert "function buy" in text(shown)
 
 
+def test_the_switch_survives_a_restart_until_the_setting_changes(tmp_path, monkeypatch):
+    (tmp_path / RECORD).touch()
+    open_stepper().click("Show PHP")
+    monkeypatch.setattr(stepper, "_language_chosen", None)
+    assert "function buy" in text(open_stepper())
+    language = choose_database().children[3]
+    language.value = "php"
+    language.value = "python"
+    assert "def buy" in text(open_stepper())
+
+
+def test_code_without_php_needs_no_note_in_python():
+    assert "Note:" not in text(screen())
+
+
 def test_a_damaged_setting_leaves_the_stepper_in_python():
     database_setting.FILE.write_text("{")
     assert "def buy" in text(open_stepper())
 
 
-def test_an_edited_worker_says_so_at_every_step(php_reader):
+@pytest.mark.parametrize("language", ["php", "python"])
+def test_an_edited_worker_says_so_at_every_step(language):
+    database_setting.FILE.write_text(f'{{"database": "postgresql", "language": "{language}"}}')
     worker, settings = chapter_stepper(*LEASE)
     worker.__globals__["RELEASE"] = "return 0"
     shown = screen("", worker, **settings)
     shown.click("A")
     assert "def buy" in text(shown) and "unedited code" in text(shown)
-    assert shown.named["Show Python"].layout.display == "none"
+    assert shown.named["Show Python" if language == "php" else "Show PHP"].layout.display == "none"
 
 
 def test_code_without_php_is_not_blamed_on_an_edit(php_reader):

@@ -6,7 +6,7 @@ from functools import partial
 
 import pytest
 
-from labkit import explore, mariadb, mysql, postgres
+from labkit import advice_excerpt, explore, mariadb, mysql, postgres, record, record_excerpt
 from lockcourse.checklist import decide
 from lockcourse.checklist.search import search
 from locklab.engine.report import HOLDS
@@ -32,12 +32,30 @@ def report(call, chapter=None):
 
 
 def test_the_typed_words_lead_to_the_advice_that_is_shown():
-    typed = re.search('We typed "(.+?)"', prose(CHAPTER))[1]
-    setup, example, *_ = sources(CHAPTER, "code")
-    decision = run_cell(f"{setup}\n{example}", "<example>", names := {})
+    typed = re.search('We searched for "(.+?)"', prose(CHAPTER))[1]
+    setup, *code = sources(CHAPTER, "code")
+    (example,) = (source for source in code if "advice_excerpt(" in source)
+    run_cell(f"{setup}\n{example}", "<example>", names := {})
+    decision = decide(names["answers"])
     assert search(typed)[0].id == names["answers"]["recipe"] and not decision.questions
     assert "```php\n<?php\npublic function claimItem" in decision._repr_markdown_()
     assert decide({})._repr_markdown_() is None
+
+
+def test_the_excerpts_quote_the_checklist_and_the_fix_follows_its_advice():
+    answers = {"recipe": "first_to_accept", "first_to_accept.limit": "no"}
+    decision = decide(answers | {"stack_framework": "laravel", "stack_database": "mysql"})
+    typed = {"name": "<Accept>", "invariant": "One *courier*", "writers": "The <app>"}
+    advice = advice_excerpt(decision)
+    for excerpt, whole in [
+        (advice, decision._repr_markdown_()),
+        (record_excerpt(decision, **typed), record(decision, form="pr", **typed).markdown),
+    ]:
+        sentences = re.split(r"\*\*|\n|(?<=\.) ", excerpt.markdown)
+        assert [text for text in sentences if text.strip(": ") not in whole] == []
+    (fix,) = (source for source in sources(CHAPTER, "code") if "def my_fix" in source)
+    for clause in "AND assigned_to IS NULL", "FOR UPDATE":
+        assert clause in advice.markdown and clause in fix
 
 
 @on_each_database

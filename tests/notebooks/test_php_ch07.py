@@ -24,11 +24,13 @@ def outbox():
         (["declined"], "declined"),
         (["timeout", "timeout", "paid"], "paid"),
         (["timeout"] * 3, "unknown"),
+        (["unknown"], "unknown"),  # the provider says "processing"
     ],
 )
-def test_pay_with_key_retries_only_unknown_outcomes_with_one_key_per_order(php, replies, expected):
+def test_pay_with_key_retries_only_errors_with_one_key_per_order(php, replies, expected):
     code = f"""
-        function usleep() {{}}
+        $sleeps = 0;
+        function usleep() {{ $GLOBALS['sleeps']++; }}
         $provider = new class implements PaymentProvider {{
             public array $keys = [];
             public function charge(int $orderId, int $amount, string $key): Outcome {{
@@ -38,10 +40,11 @@ def test_pay_with_key_retries_only_unknown_outcomes_with_one_key_per_order(php, 
             }}
         }};
         $outcomes = [payWithKey($provider, 42, 30), payWithKey($provider, 43, 30)];
-        echo json_encode([$outcomes, ...$provider->keys]);
+        echo json_encode([$outcomes, $sleeps, ...$provider->keys]);
     """
     keys = [[f"charge-{order}-0"] * len(replies) for order in (42, 43)]
-    assert php(listing("07", "function payWithKey"), code) == [[expected] * 2, *keys]
+    sleeps = 2 * (len(replies) - 1)  # only between an order's attempts
+    assert php(listing("07", "function payWithKey"), code) == [[expected] * 2, sleeps, *keys]
 
 
 @pytest.mark.needs("php", "mariadb")

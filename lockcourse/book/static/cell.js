@@ -24,6 +24,7 @@
       <button type="button" name="reset">Reset</button>
       <button type="button" name="restore">Restore my edit</button>
       <button type="button" name="download">Download</button>
+      <b class="lab-solved" hidden>✓ Solved before</b>
       <span class="lab-php">For PHP, ${workbook("use the workbook")}.</span>
     </div>
     <div class="lab-activity">
@@ -81,6 +82,7 @@
       this.#button("edit").hidden = !canEdit;
       if (exercise) this.#button("run").textContent = "Check my answer";
       this.#listen();
+      labSaved.watch(() => this.#showSolved());
     }
 
     /** Bring the editor, the buttons and the labels up to date with the drafts. */
@@ -102,12 +104,20 @@
       const staleness = this.#staleness();
       this.#part("stale").textContent = staleness;
       this.#part("stale").hidden = !staleness;
+      this.#showSolved();
     }
 
     showNotice(name, reason = "") {
       notice.innerHTML = NOTICES[name];
       if (reason) notice.prepend(`${reason} `);
       this.#part("activity").after(notice);
+    }
+
+    /** Mark an exercise that the reader has solved, unless a newer grade is on the screen. */
+    #showSolved() {
+      const { exercise } = this.#root.dataset;
+      const isSolved = exercise && labSaved.get(`progress:${exercise}.solved`);
+      this.#part("solved").hidden = !(isSolved && this.#output.isEmpty);
     }
 
     #listen() {

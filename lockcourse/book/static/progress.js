@@ -19,7 +19,8 @@ class ProgressPanel extends HTMLElement {
 
   /* The list is also the catalogue of items. */
   get chapters() {
-    return [...this.querySelectorAll("[data-chapter]")].map((chapter) => {
+    const ordered = [...this.querySelectorAll("[data-chapter]")].sort((a, b) => a.dataset.position - b.dataset.position);
+    return ordered.map((chapter) => {
       const all = [...chapter.querySelectorAll("[data-item]")].map((entry) => {
         const id = entry.dataset.item;
         return { id, entry, state: PROGRESS_STATES.find((state) => labSaved.get(`progress:${id}.${state}`)) };

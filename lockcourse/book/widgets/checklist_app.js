@@ -19,7 +19,7 @@ export async function embed(element, packed, styles) {
     shown = toFragment(state);
     labSaved.set(SAVED_CHECKLIST, shown);
   };
-  const app = new App(root, { save, chapters: "{chapter}.html", errata: "../docs/errata.html", address: publishedAddress(link) });
+  const app = new App(root, { save, chapters: "{chapter}.html", manual: "../docs/{page}.html", address: publishedAddress(link) });
   labSaved.watch(() => {
     const fragment = labSaved.get(SAVED_CHECKLIST) ?? "";
     link.hash = fragment;

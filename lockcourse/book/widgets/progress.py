@@ -4,7 +4,7 @@ from pathlib import Path
 
 from lockcourse.book.widgets import Place, Widget, backup
 from lockcourse.book.widgets.assets import shared_and
-from lockcourse.workbook.files import CHECKOUT, chapter_number, find_by_number, originals
+from lockcourse.workbook.files import CHECKOUT, ONE_HOUR, chapter_number, find_by_number, originals
 from lockcourse.workbook.progress import chapters, items
 from locklab.drawing.svg import escape
 
@@ -33,7 +33,9 @@ def chapter_page(number: str) -> str:
 
 
 def _panel(unfolded: bool) -> str:
-    listing = "".join(map(_chapter, chapters()))
+    # Most readers begin with the hour, although the summary line has it last.
+    hour_first = sorted(enumerate(chapters()), key=lambda entry: entry[1] != ONE_HOUR)
+    listing = "".join(_chapter(number, position) for position, number in hour_first)
     return (
         "<lab-progress>"
         '<p><b class="total"></b> If your trainer asks, paste this line into the chat:</p>'
@@ -49,7 +51,9 @@ def _panel(unfolded: bool) -> str:
     )
 
 
-def _chapter(number: str) -> str:
+def _chapter(number: str, position: int) -> str:
+    """Render a chapter's items. `position` is its place in the summary line."""
+    label, name = ("Hour", "The hour") if number == ONE_HOUR else (number, f"Chapter {number}")
     page = chapter_page(number)
     entries = "".join(
         f'<li data-item="{item.id}" data-replaced-by="{item.replaced_by}">'
@@ -59,6 +63,6 @@ def _chapter(number: str) -> str:
         if item.chapter == number
     )
     return (
-        f'<div data-chapter="{number}"><b>{number}</b>'
-        f'<ul aria-label="Chapter {number}">{entries}</ul></div>'
+        f'<div data-chapter="{number}" data-position="{position}"><b>{label}</b>'
+        f'<ul aria-label="{name}">{entries}</ul></div>'
     )

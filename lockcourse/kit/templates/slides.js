@@ -14,7 +14,8 @@ const TIMELINE_WIDTHS = [640, 720, 800, 880, 960, 1040, 1120, 1200, 1300];
 /* Font sizes to try for a stepper's code, in pixels. Only the longest PHP needs less than 20. */
 const CODE_SIZES = [30, 28, 26, 24, 23, 22, 21, 20, 19, 18, 16];
 /* F and the other letters keep their meaning in reveal.js, so faults have only buttons. */
-const STEP_KEYS = { a: "A", b: "B", c: "C", t: "t" };
+const STEP_KEYS = { 65: "A", 66: "B", 67: "C", 84: "t" }; // by key code, which is all that the speaker view sends
+const BACKSPACE = 8;
 
 /* The website's stepper in the space of a slide, which holds either the code or the timeline. */
 class SlideStepper extends LabStepper {
@@ -32,10 +33,10 @@ class SlideStepper extends LabStepper {
   }
 
   /* Handle a key wherever the focus is, and return whether it belongs to the stepper. */
-  press(name) {
-    const isStep = Object.hasOwn(STEP_KEYS, name.toLowerCase());
-    if (!isStep && name !== "Backspace") return false;
-    const button = isStep ? this.buttons.get(STEP_KEYS[name.toLowerCase()]) : this.tool("undo");
+  press(keyCode) {
+    const step = STEP_KEYS[keyCode];
+    if (!step && keyCode !== BACKSPACE) return false;
+    const button = step ? this.buttons.get(step) : this.tool("undo");
     if (button?.ariaDisabled === "false") button.click();
     return true;
   }
@@ -114,16 +115,26 @@ window.addEventListener("click", (event) => {
   if (event.detail && document.activeElement.matches("button, input, a")) document.activeElement.blur();
 });
 
+const isPlainKey = (event) => !(event.ctrlKey || event.altKey || event.metaKey || Reveal.isOverview() || Reveal.isPaused());
+
+/* Offer a key to the slide's stepper, and return whether it took it. reveal.js asks this for every
+   key, including those from the speaker view, which are not DOM events. */
+function offerToStepper(event) {
+  if (!isPlainKey(event) || document.activeElement.matches("input")) return false;
+  if (!Reveal.getCurrentSlide().querySelector("slide-stepper")?.press(event.keyCode)) return false;
+  event.preventDefault?.();
+  // The speaker view sends keys to its own copy of the deck, and passes only the slide's position on.
+  if (Reveal.isSpeakerNotes()) parent.opener?.postMessage(JSON.stringify({ method: "triggerKey", args: [event.keyCode] }), "*");
+  return true;
+}
+
 /* This listener captures, so it runs before that of reveal.js and can keep a key from it. */
 window.addEventListener("keydown", (event) => {
-  if (event.ctrlKey || event.altKey || event.metaKey || Reveal.isOverview() || Reveal.isPaused()) return;
+  if (!isPlainKey(event)) return;
   const focused = document.activeElement;
   if (focused.matches("input[type=range]")) {
     if (!/^(Arrow|Home|End|Tab|Shift)/.test(event.key)) focused.blur();
   } else if (focused.matches("button") && event.key === " ") {
-    event.stopPropagation();
-  } else if (!focused.matches("input") && Reveal.getCurrentSlide().querySelector("slide-stepper")?.press(event.key)) {
-    event.preventDefault();
     event.stopPropagation();
   }
 }, { capture: true });
@@ -131,6 +142,7 @@ window.addEventListener("keydown", (event) => {
 Reveal.initialize({
   width: 1280, height: 720, margin: 0, maxScale: 4, center: false, transition: "none",
   controls: false, hash: true, plugins: [RevealNotes],
+  keyboardCondition: (event) => !offerToStepper(event),
 });
 Reveal.addKeyBinding({ keyCode: 88, key: "X", description: "Switch between Python and PHP" }, () => {
   chooseLanguage(document.documentElement.dataset.deckLanguage === "php" ? "python" : "php");

@@ -2,6 +2,7 @@
    and locklab/drawing/stepper/challenge.py. This file does not touch the DOM. */
 
 const REACHED = "Goal reached:", VIOLATED = "Invariant violated:", SOLUTION = "Solution:";
+const STOPPED = "✓ The fix stops this schedule:";
 
 class Challenge {
   constructor({ graph, fix, goal, hint, schedules, hidden }) {
@@ -98,9 +99,12 @@ class Challenge {
     if (!this.onFix || replay?.schedule !== walk.schedule) {
       return steps ? [`Step ${steps}:`, walk.steps.at(-1)[5]] : ["Start:", "Choose which worker runs first."];
     }
-    const heading = "Replayed on the fix:", whose = this.goal ? "your" : "the";
-    if (replay.problem) return [heading, `${steps} of ${whose} ${parse(replay.attack).length} steps. The next is impossible: ${replay.problem}.`];
-    const rest = walk.ended || walk.violation ? "." : ", but the run has not ended. Choose the next step.";
-    return [heading, `${whose} whole schedule${rest}`];
+    // It is a success only if the schedule breaks the original, and no schedule breaks the fix.
+    const isAttack = this.winningSchedule || !this.goal;
+    const heading = isAttack && !walk.shortest ? STOPPED : "Replayed on the fix:", whose = this.goal ? "your" : "the";
+    if (replay.problem) return [heading, `It ends after ${steps} of ${whose} ${parse(replay.attack).length} steps, because ${replay.problem}.`];
+    if (walk.violation) return [heading, `All of ${whose} steps have run.`];
+    const rest = walk.ended ? "" : " You can choose further steps.";
+    return [heading, `All of ${whose} steps have run, and the invariant holds.${rest}`];
   }
 }

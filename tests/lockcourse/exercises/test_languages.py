@@ -73,6 +73,8 @@ def test_the_chosen_language_is_graded_unless_only_the_other_was_edited(language
         SPEND.answer_file.write_text(SPEND.solution())
     mark = run(source, language)
     assert mark.graded.startswith(graded) and mark.graded in " ".join(repr(mark).split())
+    above_the_verdict = mark._repr_html_().partition("<strong>")[0]
+    assert (mark.graded in above_the_verdict) == graded.startswith(PHP_GRADED)
     assert mark.solved == (graded.startswith(PHP_GRADED) and "php" in edited)
     expected = {SPEND.item: "solved" if mark.solved else "tried"} if edited else {}
     assert progress.load(Path()) == expected

@@ -3,19 +3,23 @@
 import html
 import re
 from html.parser import HTMLParser
-from urllib.parse import unquote
+from urllib.parse import parse_qsl, unquote
 
 import pytest
 
 from lockcourse import bugs as faults
+from lockcourse.bugs.designs import DESIGNS, design_for
 from lockcourse.bugs.snippets import OPENING
 from lockcourse.bugs.stories import STORIES
 from lockcourse.bugs.symptoms import SYMPTOMS
+from lockcourse.checklist.model import next_questions
 from lockcourse.site import build_graph, case_export, embedding, pages
 from lockcourse.site.build_site import build, main, repository
 from lockcourse.site.chapters import CHAPTERS, notebook_for
 from lockcourse.site.front import PAUSES_MS, front
 from tests.project.source import ROOT
+
+PATTERNS = ROOT / "lockcourse/checklist/patterns"
 
 
 class Links(HTMLParser):
@@ -41,6 +45,18 @@ def test_the_catalogue_has_every_class_with_every_case():
     assert [link for link in links if link.endswith(".html") and "/F" in link] == [
         f"cases/{fault}.html" for fault in faults.FAULTS
     ]
+
+
+def test_every_case_links_to_a_pattern_or_a_result_and_leaves_the_stack_to_the_reader():
+    cases = list(faults.every())
+    assert DESIGNS.keys() <= {*faults.FAULTS, *(case.name for case in cases)}
+    for link in set(map(design_for, cases)):
+        answers = dict(parse_qsl(link))
+        assert not any(key.startswith("stack_") for key in answers), link
+        if "view" in answers:
+            assert (PATTERNS / answers["view"] / "pattern.toml").is_file(), link
+        else:
+            assert all(question.kind == "stack" for question in next_questions(answers)), link
 
 
 def test_chapters_exist_and_each_bug_class_is_taught_at_most_once():

@@ -199,6 +199,11 @@ def test_a_notebook_is_found_by_number_or_name(project, name):
     assert find_by_number(name, originals(project.source)) == project.original
 
 
+def test_a_chapters_letter_may_be_a_capital():
+    notebook = Path("10b-review.ipynb")
+    assert find_by_number("10B", [notebook]) == notebook
+
+
 def test_an_unknown_number_lists_the_choices(project):
     with pytest.raises(WorkbookError, match=r"no notebook '7'. Choose from: 01\."):
         project.reset("7")
