@@ -10,6 +10,7 @@ from tests.groups import GROUPS, group_of
 from tests.requirements import ROOT
 
 PATTERNS = "lockcourse/checklist/patterns/"
+SCENARIOS = "tests/lockcourse/checklist/patterns/scenarios/"
 ALL = {*GROUPS}
 #: The groups that run or display the chapters.
 CHAPTERS = {"workbook", "course", "website"}
@@ -164,15 +165,15 @@ def _test_sources() -> dict[str, str]:
 
 def _patterns(paths: list[str]) -> list[str]:
     """If only patterns changed, list them, their variants and the scenarios that name them."""
-    matches = [re.match(rf"{PATTERNS}(\w+)/", path) for path in paths]
+    matches = [re.match(rf"(?:{PATTERNS}|{SCENARIOS})(\w+)(/|\.py)", path) for path in paths]
     if not all(matches):
         return []
     changed = {match[1] for match in matches if match}
     patterns = []
-    for scenario in sorted((ROOT / PATTERNS).rglob("scenario.py")):
-        folder = scenario.parent.relative_to(ROOT / PATTERNS)
-        if changed & {folder.parts[0], *re.findall(r'"(\w+)["/]', scenario.read_text("utf-8"))}:
-            patterns.append(folder.as_posix())
+    for scenario in sorted((ROOT / SCENARIOS).rglob("*.py")):
+        name = scenario.relative_to(ROOT / SCENARIOS).with_suffix("")
+        if changed & {name.parts[0], *re.findall(r'"(\w+)["/]', scenario.read_text("utf-8"))}:
+            patterns.append(name.as_posix())
     return patterns
 
 

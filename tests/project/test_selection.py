@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from tests import __main__ as runner
-from tests.changes import COVERED_BY, PATTERNS, changed_paths, select
+from tests.changes import COVERED_BY, PATTERNS, SCENARIOS, changed_paths, select
 from tests.groups import GROUPS, group_of
 from tests.project.source import ROOT
 
@@ -79,8 +79,9 @@ def test_a_new_exercise_selects_neither_the_checker_nor_the_checklist():
     assert select(paths).other_chapters == select(paths[2:3]).other_chapters != []
 
 
-def test_a_pattern_selects_its_variants_and_the_scenarios_that_use_it():
-    patterns = select([PATTERN]).patterns
+@pytest.mark.parametrize("path", [PATTERN, f"{SCENARIOS}conditional_update.py"])
+def test_a_pattern_selects_its_variants_and_the_scenarios_that_use_it(path):
+    patterns = select([path]).patterns
     assert {"conditional_update", "conditional_update/coupon_limits"} <= {*patterns}
     assert "idempotent_consumer" in patterns and "redis_lock" not in patterns
 

@@ -7,7 +7,6 @@ doctrine_schema    the comment that keeps Doctrine's diff from dropping a schema
 laravel_migration  a schema as a Laravel migration
 laravel_rollback   that migration's down()
 texts              the typed contents of a pattern's text.toml
-scenario           the types with which a pattern's scenario.py describes its tests
 timeline           the recorded runs without and with the pattern
 includes/          helper functions that several patterns include in their code
 """

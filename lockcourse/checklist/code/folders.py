@@ -5,8 +5,6 @@
     code.py, code.php  the code to paste, with the directives that rendering.py lists
     commands.txt       the SQL and Redis commands that make code.py safe, for other languages.
                        Where code.py uses redis-py's lock, they are the commands of code.php.
-    scenario.py        its test: code with the race, code that calls the fix, a check of the data,
-                       and broken copies of the fix, which must fail; see scenario.py here
     timeline.json      the recorded run that illustrates it
 
 These files are optional:
@@ -23,8 +21,9 @@ These files are optional:
 A variant is a subfolder with the same files, for a case that needs different code, such as
 conditional_update/coupon_limits.
 
-To add a pattern in your own fork, copy a folder in patterns/, and list it in mechanisms.toml.
-Then follow docs/extending-the-checklist.md, as for any change.
+To add a pattern in your own fork, copy a folder in patterns/ and its test in
+tests/lockcourse/checklist/patterns/scenarios/, and list it in mechanisms.toml. Then follow
+docs/extending-the-checklist.md, as for any change.
 """
 
 from pathlib import Path

@@ -7,10 +7,10 @@ from types import SimpleNamespace
 import httpx
 import pytest
 
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.brokers import aws_headers, azurite
 from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
 pytestmark = [
     pytest.mark.parametrize("language, database", stack_parameters("conditional_write")),

@@ -7,9 +7,9 @@ import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES, base_language
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.tiers import repeat_unless
 
 LISTINGS = {

@@ -6,9 +6,9 @@ from unittest.mock import patch
 import pytest
 
 from lockcourse.checklist.code.folders import languages
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
 
 class Checkout:

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist.code.laravel_migration import own_tables
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.calls import SerialLab, first_calls
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
@@ -22,6 +21,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     selected_patterns,
     stacks,
 )
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow

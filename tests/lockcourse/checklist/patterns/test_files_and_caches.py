@@ -6,9 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.php_stacks import current_php
 
 

@@ -9,7 +9,6 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
-from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.shared_steps import ShownCode, shared_steps, topics
@@ -23,6 +22,7 @@ from tests.lockcourse.checklist.patterns.harness.foreign_keys import (
     ForeignKeyLab,
     Rivals,
 )
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.lockcourse.checklist.patterns.test_rollbacks import cases, needs
 from tests.lockcourse.checklist.recipes.test_snippet_rollbacks import MODELS, in_an_application
 from tests.requirements import ROOT

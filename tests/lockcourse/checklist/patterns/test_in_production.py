@@ -12,7 +12,6 @@ import pytest
 
 from lockcourse.checklist.code.laravel_migration import own_tables
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
     marks,
@@ -21,6 +20,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.network_faults import LostConnectionLab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.php_stacks import current_php
 
 NOBODY = 65534

@@ -7,7 +7,6 @@ import pytest
 import redis
 
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case
 from lockcourse.crowd.run import send_requests
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_first_of_its_kind,
@@ -22,6 +21,7 @@ from tests.lockcourse.checklist.patterns.harness.network_faults import (
     REDIS_DATABASE,
     RedisTimeoutLab,
 )
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.needs("redis"), pytest.mark.slow]

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.lockcourse.checklist.patterns.test_queues_and_leases import each_stack, run
 
 pytestmark = pytest.mark.slow

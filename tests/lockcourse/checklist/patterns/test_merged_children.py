@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
 from tests.tiers import repeat_unless
 

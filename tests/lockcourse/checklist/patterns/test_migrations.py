@@ -8,7 +8,6 @@ import pytest
 
 from lockcourse.checklist.code.laravel_migration import own_tables, table_of
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     rendered,
@@ -27,6 +26,7 @@ from tests.lockcourse.checklist.patterns.harness.framework_schema import (
     schema_before_the_fix,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow

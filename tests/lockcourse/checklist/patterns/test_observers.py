@@ -5,11 +5,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.pull_requests import pull_requests
 from lockcourse.checklist.view.result import pattern_view
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
 as_advised = pytest.mark.parametrize("is_wrapped", [False, True], ids=["as before", "as advised"])
 OBSERVER = r"""<?php

@@ -8,10 +8,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.view.shared_steps import topics
 from tests.lockcourse.checklist.patterns.harness import catalogue
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.tiers import repeat_unless
 
 PAYOUT = "idempotency_key/payout"

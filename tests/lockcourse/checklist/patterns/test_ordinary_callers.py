@@ -5,9 +5,9 @@ from uuid import uuid4
 
 import pytest
 
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import marks, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.test_limits_and_bookings import run
 
 

@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
-from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.lockcourse.checklist.patterns.test_once_only_writes import WRITES
 from tests.tiers import repeat_unless
 

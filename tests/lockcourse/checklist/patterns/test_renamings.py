@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from lockcourse.checklist.code.folders import languages, read
+from lockcourse.checklist.code.folders import languages
 from lockcourse.checklist.code.renaming import identifiers, rename, rename_in_prose
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
@@ -17,6 +17,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_usual,
     main_stack,
     requirements,
+    scenario_file,
     selected_patterns,
     stacks,
 )
@@ -78,7 +79,7 @@ def test_every_noun_is_used_and_no_two_identifiers_merge(fix):
 )
 def test_the_renamed_listing_passes_its_renamed_scenario(fix, language, database):
     names, scenario = identifiers(load_text(fix.code).names, fix.names), {}
-    exec(rename(read(fix.code, "scenario.py"), names), scenario)
+    exec(rename(scenario_file(fix.code).read_text("utf-8"), names), scenario)
     cases = [case for case in scenario["CASES"] if (language, database) in stacks(fix.code, case)]
     first_of_each_variant = {case.variant: case for case in reversed(cases)}
     assert first_of_each_variant

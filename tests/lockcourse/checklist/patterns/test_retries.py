@@ -6,7 +6,6 @@ from contextlib import suppress
 
 import pytest
 
-from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_usual,
@@ -17,6 +16,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow

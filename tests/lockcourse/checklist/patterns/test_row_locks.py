@@ -6,7 +6,6 @@ from dataclasses import replace
 import pytest
 
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_usual,
     requirements,
@@ -14,6 +13,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
 from tests.lockcourse.checklist.patterns.test_limits_and_bookings import run
 from tests.tiers import repeat_unless

@@ -4,7 +4,6 @@ import pytest
 
 from lockcourse.checklist.code.folders import base_language
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import CodeError
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.code.timeline import load_timeline
 from locklab.engine.report import HOLDS
@@ -22,6 +21,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.model_checker import STORES, model_check
 from tests.lockcourse.checklist.patterns.harness.php_runtime import Misuse
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 from tests.tiers import repeat_unless
 

@@ -8,12 +8,12 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
-from lockcourse.checklist.code.scenario import Case, CodeError
 from locklab.stores.mysql import installation
 from locklab.stores.mysql.server import MariaServer, start_private_server
 from tests.lockcourse.checklist.patterns.harness import databases
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.pull_requests import application
 from tests.lockcourse.checklist.pull_requests.test_oauth_refresh import PROVIDER, URLS
 from tests.tiers import repeat_unless

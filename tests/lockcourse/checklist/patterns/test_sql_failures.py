@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import scenario, stack_parameters
 from tests.lockcourse.checklist.patterns.harness.databases import query
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 
 

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.view.result import pattern_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_usual,
@@ -20,6 +19,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import MAX_STEPS, Schedule
 from tests.php_stacks import current_php
 from tests.tiers import repeat_unless

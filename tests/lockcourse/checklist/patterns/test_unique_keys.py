@@ -4,10 +4,10 @@ import re
 
 import pytest
 
-from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.shared_texts import shared_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import databases, marks
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
 pytestmark = pytest.mark.slow
 

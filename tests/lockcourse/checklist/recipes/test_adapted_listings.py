@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from lockcourse.checklist.code.scenario import Case
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("follows_step", [True, False])]

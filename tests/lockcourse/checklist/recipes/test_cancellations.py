@@ -7,10 +7,10 @@ import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.catalogue import scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each
 from tests.lockcourse.checklist.recipes.test_checkouts import view_of
 

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow

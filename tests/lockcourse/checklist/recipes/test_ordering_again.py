@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
 from tests.lockcourse.checklist.patterns.harness.worker import Worker
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each

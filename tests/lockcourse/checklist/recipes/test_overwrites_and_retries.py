@@ -12,12 +12,12 @@ import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case, CodeError, Worker
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.databases import query
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError, Worker
 from tests.lockcourse.checklist.pull_requests.application import Application, needs
 from tests.lockcourse.checklist.recipes import test_django_advice as django_advice
 from tests.tiers import repeat_unless

@@ -5,10 +5,10 @@ import re
 import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
-from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.view.result import pattern_view
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule, sweep
 from tests.lockcourse.checklist.recipes.test_checkouts import view_of
 

@@ -5,9 +5,9 @@ import textwrap
 import pytest
 
 from lockcourse.checklist.code.folders import languages
-from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule, sweep
 from tests.lockcourse.checklist.recipes.test_checkouts import shown_code, view_of
 from tests.requirements import php_of

@@ -4,10 +4,11 @@ import re
 
 import pytest
 
-from lockcourse.checklist.code.folders import code_ids, read
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import Conditional, load_text
 from lockcourse.checklist.model import catalogue
+from tests.lockcourse.checklist.patterns.harness.catalogue import scenario_file
 
 SCHEDULES = re.compile(
     r"(^|[.,:] |and |[Aa]lso )[Ss]chedule (?!is|runs|that|in UTC)"
@@ -43,7 +44,7 @@ def test_steps_run_only_tested_functions(patterns, steps):
     for step in steps:
         named = {name for pattern in patterns for name in functions_named(step.text, pattern)}
         assert named or not SCHEDULES.search(step.text), f"Name the function: {step.text}"
-        scenarios = "".join(read(pattern, "scenario.py") for pattern in patterns)
+        scenarios = "".join(scenario_file(pattern).read_text("utf-8") for pattern in patterns)
         assert [name for name in named if f'"{name}"' not in scenarios] == [], step.text
 
 

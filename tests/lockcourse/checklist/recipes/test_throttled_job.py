@@ -2,9 +2,9 @@
 
 import pytest
 
-from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 
 JOB = r"""<?php
 use Illuminate\Support\Facades\Redis;

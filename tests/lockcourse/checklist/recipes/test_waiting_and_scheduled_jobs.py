@@ -9,11 +9,11 @@ import pytest
 from fakeredis import FakeRedis
 
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 
 
 def steps(pattern: str, framework: str) -> str:

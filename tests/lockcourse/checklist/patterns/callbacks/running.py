@@ -5,13 +5,13 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, FRAMEWORKS, base_language
-from lockcourse.checklist.code.scenario import Case
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_usual,
     requirements,
 )
 from tests.lockcourse.checklist.patterns.harness.debit import pass_changes_to_debit
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.tiers import repeat_unless
 
 

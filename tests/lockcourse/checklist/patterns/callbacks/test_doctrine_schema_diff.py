@@ -5,8 +5,8 @@ import re
 import pytest
 
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Worker
 from tests.lockcourse.checklist.patterns.callbacks.running import on, run
+from tests.lockcourse.checklist.patterns.harness.scenario import Worker
 
 
 @on(["symfony"])

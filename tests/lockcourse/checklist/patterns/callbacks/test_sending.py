@@ -7,7 +7,6 @@ import pytest
 
 from lockcourse.checklist.code.folders import base_language
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.callbacks.django_clients import Clients
 from tests.lockcourse.checklist.patterns.callbacks.running import run, stack
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
@@ -16,6 +15,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_adapted,
 )
 from tests.lockcourse.checklist.patterns.harness.django_runtime import django_db
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 
 pytestmark = pytest.mark.slow
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.callbacks.running import on, run, stack
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 
 pytestmark = pytest.mark.slow
 

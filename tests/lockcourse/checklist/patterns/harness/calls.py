@@ -4,8 +4,8 @@ import operator
 import re
 from dataclasses import dataclass, replace
 
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 
 #: Random tokens, dates and Unix times, which differ between two runs.
 VARYING = re.compile(r"[0-9a-f-]{16,}|datetime\([^)]*\)|\b\d{10,}(\.\d+)?")

@@ -9,13 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist.code.folders import (
-    LANGUAGES,
-    PATTERNS,
-    base_language,
-    code_ids,
-    languages,
-)
+from lockcourse.checklist.code.folders import LANGUAGES, base_language, code_ids, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from tests.tiers import repeat_unless
@@ -34,9 +28,13 @@ def selected_patterns():
     return os.environ.get("LOCKLAB_PATTERNS", "").replace(",", " ").split() or code_ids()
 
 
+def scenario_file(pattern):
+    return Path(__file__).parents[1] / "scenarios" / f"{pattern}.py"
+
+
 @functools.cache
 def scenario(pattern):
-    return runpy.run_path(str(PATTERNS / pattern / "scenario.py"))
+    return runpy.run_path(str(scenario_file(pattern)))
 
 
 def databases(pattern):

@@ -12,11 +12,11 @@ from types import SimpleNamespace
 import pymysql
 import pytest
 
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness import django_services
 from tests.lockcourse.checklist.patterns.harness.databases import PostgreSQL, SQLite, query
 from tests.lockcourse.checklist.patterns.harness.locked_tasks import LockedTasks
 from tests.lockcourse.checklist.patterns.harness.python_runtime import Cursor, Proxy, PythonRuntime
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.worker import Crash
 
 

@@ -5,10 +5,10 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from typing import Any
 
 from lockcourse.checklist.code.folders import base_language
-from lockcourse.checklist.code.scenario import Case
 from tests.lockcourse.checklist.patterns.harness.calls import Call
 from tests.lockcourse.checklist.patterns.harness.databases import query
 from tests.lockcourse.checklist.patterns.harness.rollbacks import RollbackLab
+from tests.lockcourse.checklist.patterns.harness.scenario import Case
 
 TABLES = (
     "CREATE TABLE parents (id INT PRIMARY KEY, total INT)",

@@ -10,9 +10,9 @@ import re
 
 import redis
 
-from lockcourse.checklist.code.scenario import CodeError
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation, redis_url
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 
 READ_TIMEOUT_SECONDS = 0.1
 #: Not 0, because phpredis 5 falls back to that one.

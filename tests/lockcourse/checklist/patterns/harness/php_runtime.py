@@ -11,8 +11,8 @@ from collections import defaultdict
 from datetime import datetime
 from pathlib import Path
 
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.in_a_class import in_a_class
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.php_stacks import current_php, lean_php_ini
 
 ARGUMENTS = [

@@ -10,8 +10,8 @@ from types import FunctionType, SimpleNamespace
 
 from redis.lock import Lock
 
-from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.databases import query
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 
 FILE_OPERATIONS = ("replace", "rename", "link", "symlink", "unlink", "remove", "fsync")
 

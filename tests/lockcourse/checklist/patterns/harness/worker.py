@@ -4,7 +4,7 @@ import json
 import re
 import threading
 
-from lockcourse.checklist.code.scenario import CodeError, Request
+from tests.lockcourse.checklist.patterns.harness.scenario import CodeError, Request
 
 
 class Crash(BaseException):
