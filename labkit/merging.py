@@ -13,9 +13,9 @@ from labkit import choices
 from labkit.database_setting import my_language
 from labkit.fold import fold
 from labkit.stored_widget import StoredWidget
+from lockcourse.bugs.quiz import explanation, numbered_code
 from lockcourse.bugs.snippets import OPENING, RETIRED, Snippet, closing_round
 from lockcourse.exercises.settings import LANGUAGES
-from lockcourse.site.quiz import explanation, numbered_code
 from locklab.drawing.svg import escape
 from locklab.engine.model.writing import write_atomically
 

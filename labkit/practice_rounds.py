@@ -13,9 +13,9 @@ from labkit.database_setting import my_language
 from labkit.fold import fold
 from labkit.merging import CODE_STYLE, NO, YES, Answer, question
 from labkit.stored_widget import StoredWidget
+from lockcourse.bugs.quiz import explanation, with_code
 from lockcourse.bugs.rounds import ASSUMPTIONS, CONVENTIONS, LANGUAGES, ROUNDS, Round
 from lockcourse.bugs.snippets import Snippet
-from lockcourse.site.quiz import explanation, with_code
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.writing import write_atomically

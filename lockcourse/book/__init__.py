@@ -9,7 +9,6 @@ A notebook becomes a page in these modules:
 
 chapters     assembles the page, and folds its answers
 prose        chooses the website's wording where a notebook has two
-cells        separates the code that teaches from the harness, which is hidden
 definitions  runs the code that the page's widgets and figures need
 outputs      listings, timelines and saved outputs
 widgets      predictions, sliders, the quiz, the checklist and progress

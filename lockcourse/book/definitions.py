@@ -10,9 +10,9 @@ from contextlib import redirect_stdout
 from functools import partial
 from typing import Any
 
-from lockcourse.book.cells import CodeCell
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.browser.definitions import needed
+from lockcourse.workbook.cells import CodeCell
 
 
 def evaluate(

@@ -3,11 +3,11 @@
 import nbformat
 
 from lockcourse.book.build import ROOT
-from lockcourse.book.cells import CodeCell
 from lockcourse.book.definitions import evaluate
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.crowd.picture import many_requests
 from lockcourse.crowd.run import Handler
+from lockcourse.workbook.cells import CodeCell
 from locklab.drawing.sheet import Picture
 
 CHAPTER = ROOT / "notebooks/06b-when-a-lock-is-right.ipynb"

@@ -18,6 +18,7 @@ Reports and reference tables:
     redis_py   a worker that uses redis-py's lock
     snippets   the code review quiz
     rounds     loads its practice rounds from rounds.toml
+    quiz       renders its questions and explanations as HTML
 
 Simulations:
     contention          waiting times for a contended lock

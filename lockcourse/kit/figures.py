@@ -4,7 +4,6 @@ import math
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from lockcourse.book.cells import CodeCell
 from lockcourse.book.definitions import evaluate
 from lockcourse.book.steppers import ChapterStepper
 from lockcourse.book.widgets import Place, Widget
@@ -15,6 +14,7 @@ from lockcourse.crowd import picture as crowd
 from lockcourse.kit.chapter import Chapter
 from lockcourse.site.front import verdict
 from lockcourse.workbook import progress
+from lockcourse.workbook.cells import CodeCell
 from lockcourse.workbook.files import WorkbookError
 from locklab.drawing.stepper.model import Stepper
 

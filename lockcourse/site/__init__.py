@@ -7,8 +7,8 @@ listing     all the code that a worker runs
 positions   where each worker is in that code
 case_export a case's bug and fix, and the difference between them
 embedding   the markup, script and style of the stepper, whose sources are in stepper/
+php         a stepper's workers in PHP
 chapters    the chapter for each bug class
-quiz        the explanations of the code review quiz
 frame       the shared page layout
 front       the home page
 sheet       the printable handout and the pull request checklist

@@ -10,6 +10,7 @@ from urllib.parse import quote
 from lockcourse import bugs as faults
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.designs import design_for
+from lockcourse.bugs.quiz import practice_round
 from lockcourse.bugs.snippets import Snippet
 from lockcourse.bugs.stories import STORIES
 from lockcourse.bugs.symptoms import SYMPTOMS, SYNONYMS
@@ -18,7 +19,6 @@ from lockcourse.site import embedding
 from lockcourse.site.case_export import CaseExport, changes
 from lockcourse.site.chapters import notebook_for
 from lockcourse.site.frame import chapter_url, json_script, page, read_asset, script
-from lockcourse.site.quiz import practice_round
 from locklab.drawing.svg import escape
 from locklab.drawing.timeline import timeline
 from locklab.engine.invariants.checks import Checks

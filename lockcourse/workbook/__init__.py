@@ -1,5 +1,6 @@
 """Manage the notebook files. `lab.py` and Binder call this as `python -m lockcourse.workbook`.
 
+cells       separate the code that teaches from the harness, which is hidden
 copies      create and update the reader's working copies
 edition     what a working copy folds and hides
 files       locate the original notebooks

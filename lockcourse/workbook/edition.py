@@ -9,8 +9,8 @@ import json
 import re
 from collections.abc import Iterator
 
-from lockcourse.book.cells import CodeCell
 from lockcourse.workbook import spoilers
+from lockcourse.workbook.cells import CodeCell
 from lockcourse.workbook.spoilers import Cell
 
 #: JupyterLab shows only the first line of a folded cell.

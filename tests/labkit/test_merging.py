@@ -8,9 +8,9 @@ import pytest
 
 from labkit import choices
 from labkit.merging import NO, YES, Answer, merge_or_not
+from lockcourse.bugs.quiz import explanation
 from lockcourse.bugs.snippets import CLOSING, OPENING, RETIRED, closing_round
 from lockcourse.exercises import settings
-from lockcourse.site.quiz import explanation
 from lockcourse.workbook.files import MODE_VARIABLE, RECORD
 
 #: Written by the released quiz, for a reader who missed only "Edit a page".

@@ -3,9 +3,9 @@
 from lockcourse.book.outputs import highlighted
 from lockcourse.book.widgets import Place, Widget, backup, quiz
 from lockcourse.book.widgets.progress import chapter_page
+from lockcourse.bugs.quiz import code_line, explanation, question, with_code
 from lockcourse.bugs.rounds import ASSUMPTIONS, CONVENTIONS, LANGUAGES, ROUNDS, FollowUp
 from lockcourse.bugs.snippets import Snippet
-from lockcourse.site.quiz import code_line, explanation, question, with_code
 from locklab.drawing.svg import escape
 
 _CHANGES = {"-": "del", "+": "ins", " ": "span"}

@@ -4,9 +4,9 @@ from collections.abc import Sequence
 
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.book.widgets.assets import shared_and
+from lockcourse.bugs.quiz import explanation, question
 from lockcourse.bugs.snippets import CLOSING, OPENING, RETIRED, Snippet
 from lockcourse.site.frame import read_asset
-from lockcourse.site.quiz import explanation, question
 from locklab.drawing.svg import escape
 
 

@@ -7,9 +7,9 @@ import pytest
 from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook, new_output
 
 from lockcourse.book import chapters, definitions
-from lockcourse.book.cells import CodeCell
 from lockcourse.book.prose import for_the_web
 from lockcourse.browser.cells import run
+from lockcourse.workbook.cells import CodeCell
 from lockcourse.workbook.spoilers import END
 from locklab.engine.model.errors import LabkitError
 

@@ -7,10 +7,10 @@ from typing import Any
 
 import nbformat
 
-from lockcourse.book.cells import CodeCell
 from lockcourse.book.definitions import evaluate
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.php_listings.listing import FOLDER
+from lockcourse.workbook.cells import CodeCell
 from lockcourse.workbook.files import source
 from locklab.drawing.stepper.source import fingerprint
 
