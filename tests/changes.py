@@ -28,13 +28,13 @@ COVERED_BY: dict[str, set[str]] = {
     "notebooks/php/": CHAPTERS | {"graders", "contract"},
     "labkit/": CHAPTERS | {"graders", "widgets", "releases", "packaging"},
     "lockcourse/": ALL - {"patterns"},
-    "lockcourse/book/": {"course", "website", "widgets", "releases", "packaging"},
+    "lockcourse/publish/book/": {"course", "website", "widgets", "releases", "packaging"},
     "lockcourse/checklist/": ALL - {"graders", "stores"},
     PATTERNS: {"patterns", "checklist", "contract"},
     "lockcourse/exercises/": CHAPTERS | {"graders", "releases"},
-    "lockcourse/kit/": CHAPTERS | {"packaging"},
-    "lockcourse/kit/exercises.toml": {"course"},
-    "lockcourse/kit/outlines/": {"course", "workbook"},
+    "lockcourse/publish/kit/": CHAPTERS | {"packaging"},
+    "lockcourse/publish/kit/exercises.toml": {"course"},
+    "lockcourse/publish/kit/outlines/": {"course", "workbook"},
     "lockcourse/php_listings/": CHAPTERS | {"widgets", "packaging"},
     "lockcourse/workbook/progress.toml": CHAPTERS | {"releases"},
     # Every group uses the checker, but they take hours, so CI and the release run the others.
@@ -52,10 +52,10 @@ COVERED_BY: dict[str, set[str]] = {
 }
 #: A chapter's notebook, slides, graders, or their tests.
 _CHAPTER_FILE = re.compile(
-    r"(notebooks/|lockcourse/kit/outlines/|(tests/)?lockcourse/exercises/(test_)?ch)"
+    r"(notebooks/|lockcourse/publish/kit/outlines/|(tests/)?lockcourse/exercises/(test_)?ch)"
     r"(?P<number>\d\d[bc]?|one)(-[\w-]+\.ipynb|\.jinja|\.py)"
 )
-_EXERCISE_LISTS = {"lockcourse/workbook/progress.toml", "lockcourse/kit/exercises.toml"}
+_EXERCISE_LISTS = {"lockcourse/workbook/progress.toml", "lockcourse/publish/kit/exercises.toml"}
 
 
 class GitError(Exception):

@@ -23,7 +23,7 @@ PHP_FRAMEWORKS = {"current-php", "laravel", "laravel-framework"}
 RUN_FIRST = (
     "tests/browser/test_book.py",
     "tests/project/",
-    "tests/lockcourse/browser/",
+    "tests/lockcourse/publish/browser/",
     "tests/locklab/stores/mysql/test_mysql8.py",
     "tests/lockcourse/checklist/patterns/test_laravel_10.py",
     "tests/lockcourse/checklist/pull_requests/",

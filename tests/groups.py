@@ -27,7 +27,7 @@ GROUPS = {
         "tests/lockcourse/exercises/test_ch02.py",  # it grades the chapter's listing
         "tests/project/test_first_run.py",  # a chapter can need a package that learners lack
     ),
-    "graders": ("tests/lockcourse/exercises/", "tests/lockcourse/browser/test_sql"),
+    "graders": ("tests/lockcourse/exercises/", "tests/lockcourse/publish/browser/test_sql"),
     "checklist": ("tests/lockcourse/checklist/", "tests/facts/"),
     "contract": ("tests/lock_contract/",),
     "patterns": ("tests/lockcourse/checklist/patterns/",),
@@ -35,9 +35,9 @@ GROUPS = {
     # Publishing waits for this group, so it may need only what `.ci/install website` provides.
     "website": (
         "tests/browser/",
-        "tests/lockcourse/book/",
-        "tests/lockcourse/browser/",
-        "tests/lockcourse/site/",
+        "tests/lockcourse/publish/book/",
+        "tests/lockcourse/publish/browser/",
+        "tests/lockcourse/publish/site/",
     ),
     "widgets": (
         "tests/browser/test_app.py",

@@ -69,7 +69,7 @@ def _build_kit(folder: Path) -> Path:
     from locklab.engine.model.errors import NoServer
 
     try:
-        from lockcourse.kit.build import build
+        from lockcourse.publish.kit.build import build
 
         return build(source(), folder)
     except (ModuleNotFoundError, NoServer) as error:

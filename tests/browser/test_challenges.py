@@ -4,9 +4,9 @@ import pytest
 from playwright.sync_api import expect
 
 from labkit import shop
-from lockcourse.book import steppers
-from lockcourse.book.widgets import Place
-from lockcourse.site import embedding, frame
+from lockcourse.publish.book import steppers
+from lockcourse.publish.book.widgets import Place
+from lockcourse.publish.site import embedding, frame
 from tests.browser.helpers import complaints
 from tests.labkit.test_stepper_language import chapter_stepper
 from tests.project.source import ROOT
@@ -44,7 +44,7 @@ def chapter(tmp_path_factory):
     ]
     worker, settings = chapter_stepper("03-outlive-your-lease", "beat-lease")
     widgets.append(steppers.be_the_scheduler(Place("c", "php"), worker, **settings))
-    shared = (ROOT / "lockcourse/book/static/widgets.js").read_text("utf-8")
+    shared = (ROOT / "lockcourse/publish/book/static/widgets.js").read_text("utf-8")
     scripts = "".join(map(frame.script, (shared, embedding.script(), LISTEN)))
     content = f"<style>{embedding.stylesheet()}</style><h1>Chapter</h1>"
     content += "".join(widget.html for widget in widgets)

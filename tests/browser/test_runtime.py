@@ -5,11 +5,11 @@ import re
 
 import pytest
 
-from lockcourse.browser import cells
-from lockcourse.browser.build import build
-from lockcourse.browser.runnable import obstacle
+from lockcourse.publish.browser import cells
+from lockcourse.publish.browser.build import build
+from lockcourse.publish.browser.runnable import obstacle
 from tests.browser import website
-from tests.lockcourse.browser.notebook_cells import (
+from tests.lockcourse.publish.browser.notebook_cells import (
     CHAPTERS,
     code_cells,
     first_exercise,

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from lockcourse import bugs as faults
-from lockcourse.site import build_graph, build_site, embedding, previews
+from lockcourse.publish.site import build_graph, build_site, embedding, previews
 from locklab import LabkitError, only_the_owner_renews
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page
 
-from lockcourse.book.build import build
-from lockcourse.site import previews
+from lockcourse.publish.book.build import build
+from lockcourse.publish.site import previews
 
 #: The site is served from a subdirectory, as on GitHub Pages.
 PREFIX = "/locks/"

@@ -13,8 +13,8 @@ import labkit
 from labkit import exercises
 from lockcourse.exercises.marking import Mark
 from lockcourse.exercises.tracking import tracked
-from lockcourse.kit.chapter import Chapter
-from lockcourse.kit.solved import solved
+from lockcourse.publish.kit.chapter import Chapter
+from lockcourse.publish.kit.solved import solved
 from lockcourse.workbook import copies, progress
 from lockcourse.workbook.files import CHECKOUT, MODE_VARIABLE, chapter_number, originals
 from tests.labkit.test_stepper_challenge import ATTACK, challenge

@@ -7,9 +7,9 @@ import nbformat
 import pytest
 
 from labkit import choose_database, database_setting, my_language, stepper
-from lockcourse.book.definitions import evaluate
-from lockcourse.book.widgets import Place, Widget
 from lockcourse.exercises import readiness
+from lockcourse.publish.book.definitions import evaluate
+from lockcourse.publish.book.widgets import Place, Widget
 from lockcourse.workbook.cells import CodeCell
 from lockcourse.workbook.files import MODE_VARIABLE, RECORD
 from tests.labkit.test_stepper_view import Screen, screen

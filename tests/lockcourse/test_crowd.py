@@ -12,9 +12,9 @@ from xml.etree import ElementTree
 import pytest
 
 from labkit import LabkitError, many_requests
-from lockcourse.book import outputs
 from lockcourse.crowd import run
 from lockcourse.crowd.run import Status, send_requests
+from lockcourse.publish.book import outputs
 
 
 def in_turn(me):

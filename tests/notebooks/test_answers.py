@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.browser.definitions import needed
+from lockcourse.publish.browser.definitions import needed
 from lockcourse.workbook.edition import readers_edition
 from lockcourse.workbook.spoilers import END, LABEL, answers, is_question, without_labels
 from tests.notebooks.contents import NOTEBOOKS

@@ -8,8 +8,8 @@ import pytest
 from redis import RedisError
 
 import labkit
-from lockcourse.browser.definitions import needed
 from lockcourse.demonstration import demonstrate
+from lockcourse.publish.browser.definitions import needed
 from tests.notebooks.contents import NOTEBOOKS, sources
 from tests.notebooks.test_execution import run_cell
 

@@ -9,7 +9,7 @@ import fakeredis
 import pytest
 
 from labkit import explore, mariadb
-from lockcourse.browser.definitions import needed
+from lockcourse.publish.browser.definitions import needed
 from locklab.engine.report import HOLDS
 from tests.notebooks.contents import NOTEBOOKS, sources
 from tests.notebooks.test_execution import run_cell

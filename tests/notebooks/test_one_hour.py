@@ -11,7 +11,7 @@ import pytest
 import redis
 
 from labkit import correct_lock, explore, mariadb, only_the_owner_releases, replay
-from lockcourse.browser.definitions import needed
+from lockcourse.publish.browser.definitions import needed
 from locklab.engine.model.errors import NoServer
 from locklab.engine.report import HOLDS, VIOLATED
 from tests.notebooks.contents import NOTEBOOKS, prose, sources

@@ -11,7 +11,7 @@ pytestmark = pytest.mark.needs("current-php", "redis-server")
 
 
 def fragment(chapter, name):
-    outline = (ROOT / f"lockcourse/kit/outlines/{chapter}.jinja").read_text("utf-8")
+    outline = (ROOT / f"lockcourse/publish/kit/outlines/{chapter}.jinja").read_text("utf-8")
     return re.search(rf"(?s){{% set {name} %}}\n(.*?){{% endset %}}", outline)[1]
 
 

@@ -105,7 +105,7 @@ def test_every_imported_package_is_a_declared_dependency():
     known |= {"jupyter_client", "jupyter_server", "zmq"}  # JupyterLab cannot run without these.
     optional = {r.name.replace("-", "_") for r in requirements(project, "servers")}
     extras = {
-        ROOT / "lockcourse" / name: {r.name for r in requirements(project, name)}
+        ROOT / "lockcourse/publish" / name: {r.name for r in requirements(project, name)}
         for name in ("book", "kit")
     }
     for path in modules():

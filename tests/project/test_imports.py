@@ -86,6 +86,17 @@ def test_a_package_imports_only_the_packages_below_it(package):
     assert upward == []
 
 
+@pytest.mark.slow(portable=True)
+def test_only_commands_import_the_publishing_tools():
+    importers = {
+        path.as_posix()
+        for package in PACKAGES
+        for path, name in own_imports(ROOT / package)
+        if name[:2] == ["lockcourse", "publish"] and not path.is_relative_to("lockcourse/publish")
+    }
+    assert importers == {"lockcourse/command/commands.py", "lockcourse/workbook/__main__.py"}
+
+
 def test_the_notebooks_import_only_labkit():
     imported = {
         name.partition(".")[0]
@@ -162,7 +173,7 @@ def test_the_checker_imports_without_the_course():
 
 @pytest.mark.slow(portable=True)
 def test_the_course_modules_behind_commands_import_without_the_notebook_packages():
-    folders = [f"lockcourse/{name}" for name in ("bugs", "checklist", "site", "ttl")]
+    folders = [f"lockcourse/{name}" for name in ("bugs", "checklist", "publish/site", "ttl")]
     result = import_without(OF_NOTEBOOKS, folders)
     assert result.returncode == 0, result.stderr[-2000:]
 
@@ -221,7 +232,7 @@ def test_an_unknown_attribute_lists_the_exports():
         for pattern in ("lockcourse", "locklab/*", "locklab/programs/*")
         for path in sorted(ROOT.glob(f"{pattern}/__init__.py"))
     ]
-    + [f"lockcourse/{name}" for name in ("bugs", "checklist", "site", "ttl")],
+    + [f"lockcourse/{name}" for name in ("bugs", "checklist", "publish", "publish/site", "ttl")],
 )
 def test_a_package_docstring_mentions_each_of_its_modules(package):
     folder = ROOT / package

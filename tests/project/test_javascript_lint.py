@@ -32,8 +32,8 @@ def test_eslint_reports_no_problem():
 @pytest.mark.parametrize(
     ("name", "defined", "undefined"),
     [
-        ("lockcourse/site/new.js", "document", "process"),  # beside exempt files
-        ("lockcourse/browser/web/new.mjs", "document, process", "misspelled"),
+        ("lockcourse/publish/site/new.js", "document", "process"),  # beside exempt files
+        ("lockcourse/publish/browser/web/new.mjs", "document, process", "misspelled"),
         ("examples/node/new.js", "require", "document"),
         ("new/new.cjs", "process", "document"),
     ],

@@ -25,7 +25,7 @@ def test_the_tables_name_only_existing_paths_and_groups():
     "path",
     [
         "requirements.lock",
-        "lockcourse/browser/package-lock.json",
+        "lockcourse/publish/browser/package-lock.json",
         "a-new-folder/file.txt",
         "tests/conftest.py",
         "tests/notebooks/listings.py",
@@ -70,8 +70,8 @@ def test_a_new_exercise_selects_neither_the_checker_nor_the_checklist():
         "lockcourse/workbook/progress.toml",
         "lockcourse/exercises/ch02.py",
         "notebooks/02-acquire-and-release.ipynb",
-        "lockcourse/kit/exercises.toml",
-        "lockcourse/kit/outlines/02.jinja",
+        "lockcourse/publish/kit/exercises.toml",
+        "lockcourse/publish/kit/outlines/02.jinja",
         "tests/lockcourse/exercises/test_ch02.py",
     ]
     groups = ["workbook", "graders", "contract", "course", "website", "releases", "project"]

@@ -163,8 +163,8 @@ def practice(language: str, folder: Path) -> dict[str, Any]:
 
 def website(site: Path) -> dict[str, Any]:
     """Build the website, and return its pages and what a reader can save in them."""
-    from lockcourse.book.build import build
     from lockcourse.command.checkup import chromium
+    from lockcourse.publish.book.build import build
     from tests.browser.conftest import QUIET
 
     storage = {}

@@ -47,7 +47,7 @@ def notebooks(root: Path) -> dict[str, list[str]]:
 def site_addresses(folder: Path) -> list[str]:
     """List the entry pages, their anchors, and the addresses of the cases."""
     from lockcourse import bugs
-    from lockcourse.site.build_site import write_top_pages
+    from lockcourse.publish.site.build_site import write_top_pages
 
     write_top_pages(folder)
     addresses = set()

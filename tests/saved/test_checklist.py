@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from lockcourse.checklist import load
-from lockcourse.site.build_site import decision
+from lockcourse.publish.site.build_site import decision
 from tests.saved.recordings import covering, distinct, recorded
 
 RECORDED = distinct(recorded("checklist"))

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.browser.definitions import needed
+from lockcourse.publish.browser.definitions import needed
 from tests.saved.recordings import distinct, notebooks, recorded
 
 HERE = Path(__file__).parent

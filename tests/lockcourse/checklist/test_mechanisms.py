@@ -2,9 +2,9 @@
 
 import re
 
-from lockcourse.book.contents import pages
 from lockcourse.checklist.mechanisms import pattern_groups
 from lockcourse.checklist.model import catalogue
+from lockcourse.publish.book.contents import pages
 from tests.project.source import ROOT
 
 LISTED = [pattern for group in pattern_groups() for pattern in group.patterns]

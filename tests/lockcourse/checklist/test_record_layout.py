@@ -5,7 +5,6 @@ import re
 import pytest
 from markdown_it import MarkdownIt
 
-from lockcourse.book.outputs import _output
 from lockcourse.checklist import Decision, decide, record
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.shared_texts import shared_text
@@ -13,6 +12,7 @@ from lockcourse.checklist.view.document import CLOSING_FIELDS, COMMENT
 from lockcourse.checklist.view.lead import complete_blocks, listings, step_groups
 from lockcourse.checklist.view.markdown import first_screen, plan
 from lockcourse.checklist.view.strings import strings
+from lockcourse.publish.book.outputs import _output
 from tests.lockcourse.checklist.recipes.paths import paths
 
 STACK = {"stack_framework": "laravel", "stack_database": "mysql", "stack_redis": "yes"}

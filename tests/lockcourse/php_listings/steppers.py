@@ -7,9 +7,9 @@ from typing import Any
 
 import nbformat
 
-from lockcourse.book.definitions import evaluate
-from lockcourse.book.widgets import Place, Widget
 from lockcourse.php_listings.listing import FOLDER
+from lockcourse.publish.book.definitions import evaluate
+from lockcourse.publish.book.widgets import Place, Widget
 from lockcourse.workbook.cells import CodeCell
 from lockcourse.workbook.files import source
 from locklab.drawing.stepper.source import fingerprint

@@ -6,7 +6,7 @@ import pytest
 
 from locklab import simulate
 from locklab.stores import mariadb, postgres, sqlite
-from tests.lockcourse.browser.sql_on_node import on_pglite
+from tests.lockcourse.publish.browser.sql_on_node import on_pglite
 
 SQLITE = pytest.param("sqlite")
 MARIADB = pytest.param("mariadb", marks=pytest.mark.needs("mariadb"))

@@ -6,7 +6,7 @@ import pytest
 
 from lockcourse.checklist.model import AnswerError, catalogue
 from lockcourse.checklist.review.gaps import form, review
-from lockcourse.site.sheet import QUESTIONS
+from lockcourse.publish.site.sheet import QUESTIONS
 
 SOUND = {
     "invariant": "database",

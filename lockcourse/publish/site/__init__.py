@@ -1,0 +1,32 @@
+"""The static website, on which a reader can step through every catalogue case.
+
+build_site  writes the pages to a directory
+graph       exports a program's state space as JSON
+specialize  folds the constants of a closure into its source
+listing     all the code that a worker runs
+positions   where each worker is in that code
+case_export a case's bug and fix, and the difference between them
+embedding   the markup, script and style of the stepper, whose sources are in stepper/
+php         a stepper's workers in PHP
+chapters    the chapter for each bug class
+frame       the shared page layout
+front       the home page
+sheet       the printable handout and the pull request checklist
+pages       the catalogue, the page of each bug class, and the quiz
+previews    the pictures that appear when a link is shared
+
+No server is needed, because the stepper looks up each step in the exported graph. A browser test
+compares its output with the Python stepper.
+"""
+
+from typing import TYPE_CHECKING
+
+from locklab.engine.model.lazy import lazy
+
+if TYPE_CHECKING:
+    from lockcourse.publish.site.graph import build_graph as build_graph
+
+_EXPORTS = {"build_graph": ".graph"}
+
+__all__ = sorted(_EXPORTS)
+__getattr__ = lazy(__name__, _EXPORTS)
