@@ -28,8 +28,9 @@ MOVED_PAGES = {
     "docs/errata.md": "../CHANGELOG.md#earlier-releases",
     "docs/lock-store.md": "command-line.md#check-a-redis-server",
     "docs/measuring.md": "benchmarks.md#measure-a-change",
-    "docs/publishing.md": "website.md#hosting",
+    "docs/publishing.md": "trainers-guide.md#publish-the-website",
     "docs/upgrading.md": "install.md#update",
+    "docs/website.md": "workbook.md#on-the-website",
 }
 _ORPHAN = "---\norphan: true\n---\n"
 

@@ -5,7 +5,7 @@
   const INSTEAD = workbook("run the code in the workbook");
   const NOTICES = {
     noRuntime: `This copy of the site was built without Python, so it shows saved outputs. You can
-      ${INSTEAD}, or <a href="../docs/website.html#hosting">build the site with Node.js installed</a>.`,
+      ${INSTEAD}, or <a href="../docs/trainers-guide.html#publish-the-website">build the site with Node.js installed</a>.`,
     file: `A page that is opened as a file cannot run code, so it shows saved outputs. Run
       <code>python3 -m http.server --bind 127.0.0.1</code> in the site's folder and open the address
       that it prints, or ${INSTEAD}.`,
