@@ -20,10 +20,7 @@ BLOCKS = re.findall(r"(?ms)^```(\w+)\n(.*?)^```", (ROOT / "docs/laravel.md").rea
 EXIT_CODES = {"PASSED": 0, "FAILED": 1, "UNDECIDED": 2}
 LOCKLAB = shlex.join([sys.executable, "-m", "locklab"])
 #: The guide's searches, in order.
-SEARCHES = [
-    *("race", "lock", "fix", "throttle"),
-    *("job", "job-order", "job-fix", "scheduler"),
-]
+SEARCHES = ["race", "lock", "fix", "job", "job-order", "job-fix", "scheduler"]
 #: The settings of a new Laravel project.
 PHPUNIT_XML = """<phpunit><php>
     <env name="APP_ENV" value="testing"/>
@@ -112,6 +109,18 @@ def command_with(text):
     """Return the shell block that contains a text, without its prompts."""
     [block] = (each for each in blocks("sh") + blocks("console") if text in each)
     return re.sub(r"(?m)^\$ ", "", block)
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("current-php", "mariadb", "virtual-time")
+def test_the_fix_passes_for_a_double_click_behind_a_throttle(tmp_path, current_php_on_path):
+    script = """
+        cp fixes/voucher-conditional-update.php app/Http/Controllers/VoucherController.php
+        sed -i "s/'redeem'])/&->middleware('throttle:60,1')/" routes/web.php
+        locklab explore "POST /vouchers/redeem code=XMAS" --as 1"""
+    result = run_search("fix", LOCKLAB, tmp_path, instead=script)
+    report = "PASSED within bounds. Not checked: whether `throttle` enforces its limit."
+    assert result.returncode == 0 and result.stdout.startswith(report), result.stdout
 
 
 RESTORE_JOB = "cp ../clone/examples/laravel-app/app/Jobs/PlaceOrder.php app/Jobs"
