@@ -5,7 +5,7 @@ branding:
   color: blue
 inputs:
   worker:
-    description: Command that runs one worker, such as "php worker.php", or a request such as "POST /orders item=7", which needs --app in the options
+    description: Command that runs one worker, such as "php worker.php", or a request such as "POST /orders item=7", which needs --app in the options unless the application is Laravel
     required: true
   sql:
     description: SQL file with the schema and initial rows, such as schema.sql
