@@ -3,7 +3,7 @@
 Each choice is a JSON file in `my-progress/choices/`, so concurrent notebooks need no lock:
 
     stepper-language.json     "php" or "python", or null to follow the setting from chapter 00
-    prediction-01-crash.json  the label of the first answer
+    prediction-01-crash.json  the value of the first answer, as a string
     quiz-opening.json         {"language": "PHP", "answers": {TITLE: {"verdict": ..., "line": ...}}}
     quiz-closing.json         the same
 

@@ -3,6 +3,7 @@
 import pytest
 
 from labkit.predicting import Prediction, predict
+from lockcourse import questions
 from lockcourse.workbook.files import MODE_VARIABLE, RECORD
 from locklab.engine.model.errors import LabkitError
 
@@ -41,6 +42,19 @@ def test_the_first_answer_survives_a_restart_but_stays_out_of_saved_outputs(tmp_
         assert widget._repr_mimebundle_()["text/html"] == unanswered
     monkeypatch.setenv(MODE_VARIABLE, "update")
     assert predict("01-crash").children[1].value is None
+
+
+def test_an_answer_survives_a_rewording_of_its_choice(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv(MODE_VARIABLE, raising=False)
+    (tmp_path / RECORD).touch()
+    _, choices, button, _ = predict("01-crash").children
+    choices.index = 1
+    button.click()
+    question = questions.find("01-crash")
+    reworded = [choice._replace(text=f"Now: {choice.text}") for choice in question.choices]
+    monkeypatch.setattr(questions, "find", lambda _: question._replace(choices=reworded[::-1]))
+    assert predict("01-crash").children[1].value == reworded[1].text
 
 
 def test_choices_can_have_custom_labels():
