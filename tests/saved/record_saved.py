@@ -1,6 +1,9 @@
 """Record what a commit saves for its users, by letting its own code save everything once."""
 
+import importlib
 import json
+import pkgutil
+import re
 import shutil
 from contextlib import chdir
 from pathlib import Path
@@ -58,8 +61,8 @@ def saved(value: Any, folder: Path) -> dict[str, Any]:
 
 def recipes() -> dict[str, Any]:
     """Return the IDs and values that a record or a link can hold, besides the general facts."""
-    from lockcourse.checklist import review
     from lockcourse.checklist.model import UNKNOWN, catalogue
+    from lockcourse.checklist.review.loading import form
 
     model = catalogue()
     return {
@@ -69,7 +72,7 @@ def recipes() -> dict[str, Any]:
         },
         "patterns": sorted(model.patterns),
         "variants": sorted(model.patterns_and_variants.keys() - model.patterns.keys()),
-        "review": {one.id: [*one.choices, UNKNOWN] for one in review.form().questions},
+        "review": {one.id: [*one.choices, UNKNOWN] for one in form().questions},
     }
 
 
@@ -128,6 +131,7 @@ def files(root: Path, scratch: Path) -> dict[str, Any]:
     typed |= TEAM_FIELDS
     written = record(decide(answers), form="pr", **typed)
     return {
+        "choices": [choices(key, scratch / f"choices-{key}") for key in settings.LANGUAGES],
         "database": [choice(key, settings.Settings(key, settings.PHP)) for key in CHOICES],
         "language": [choice(key, settings.Settings("mysql", key)) for key in settings.LANGUAGES],
         "practice": [practice(key, scratch / f"practice-{key}") for key in settings.LANGUAGES],
@@ -138,6 +142,53 @@ def files(root: Path, scratch: Path) -> dict[str, Any]:
             "files": {"decision.json": written.json},
         },
     }
+
+
+def choices(language: str, folder: Path) -> dict[str, Any]:
+    """Answer every prediction, begin the opening quiz, finish the closing one, and show PHP."""
+    import labkit
+    from labkit.stepper import _show_language
+    from lockcourse.exercises import settings
+    from lockcourse.workbook import copies
+
+    folder.mkdir()
+    (folder / copies.RECORD).touch()
+    settings.save(folder / settings.FILE, settings.Settings("mysql", language))
+    with chdir(folder):
+        _show_language(settings.PHP)
+        value = {"predictions": predictions(), "opening": vote(3), "closing": vote(6, closing=True)}
+        score = re.search(
+            r"You scored \d of 6", labkit.merge_or_not(answers=True).children[-1].value
+        )
+    return saved(value | {"score": score[0]}, folder)
+
+
+def predictions() -> dict[str, bool]:
+    """Choose the last answer to each prediction, and return whether it was correct."""
+    import labkit
+    from lockcourse import questions
+
+    correct = {}
+    for module in pkgutil.iter_modules(questions.__path__, f"{questions.__name__}."):
+        for key in importlib.import_module(module.name).QUESTIONS:
+            _, options, button, verdict = labkit.predict(key).children
+            options.value = options.options[-1]
+            button.click()
+            correct[key] = "Not quite" not in verdict.value
+    return correct
+
+
+def vote(count: int, *, closing: bool = False) -> list[int | None]:
+    """Merge and reject a quiz's first pull requests in turn, and return the blamed lines."""
+    import labkit
+    from labkit.merging import NO, YES
+
+    ballots = labkit.merge_or_not(answers=closing).children[1::2][:count]
+    for index, ballot in enumerate(ballots):
+        ballot.verdict.value = NO if index % 2 else YES
+        if index % 2:
+            ballot.line.index = 1
+    return [ballot.answer.line for ballot in ballots]
 
 
 def practice(language: str, folder: Path) -> dict[str, Any]:
@@ -200,7 +251,7 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
     from lockcourse.checklist.model import catalogue
     from lockcourse.checklist.view.strings import strings
 
-    checklist, records = page.locator("lab-checklist"), []
+    checklist, records, files = page.locator("lab-checklist"), [], {}
 
     def answer() -> None:
         while (choices := checklist.locator(".choices button")).count():
@@ -211,9 +262,11 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
         checklist.get_by_label("Name of the operation").fill(name)
         for key, label in strings()["team_fields"].items():
             checklist.get_by_label(label).fill(f"{TEAM_FIELDS[key]} ({len(records) + 1})")
-        with page.expect_download() as event:
-            checklist.get_by_role("button", name="Download decision.json").click()
-        record = json.loads(event.value.path().read_text("utf-8"))
+        for file in "decision.md", "decision.json":
+            with page.expect_download() as event:
+                checklist.get_by_role("button", name=f"Download {file}").click()
+            files[file] = event.value.path().read_text("utf-8")
+        record = json.loads(files["decision.json"])
         records.append(record.get("also", [record])[-1])  # the latest rule
 
     checklist.scroll_into_view_if_needed()
@@ -233,5 +286,6 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
     return {
         "link": link.rpartition("/")[2],
         "records": records,
+        "files": files,
         "storage": page.evaluate("({...localStorage})"),
     }
