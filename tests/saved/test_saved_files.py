@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 import labkit
+from labkit import stepper
 from lockcourse.checklist import check_file, load, record, terminal
 from lockcourse.checklist.dialogue.saved_stack import load_stack, stack_file
 from lockcourse.checklist.model.case import case_of
@@ -13,7 +14,7 @@ from lockcourse.checklist.review.result import review_view
 from lockcourse.checklist.saved import CHANGED, UNCHANGED, load_file
 from lockcourse.workbook import progress
 from lockcourse.workbook.files import MODE_VARIABLE
-from tests.saved.recordings import covering, free_text, merged, recorded
+from tests.saved.recordings import covering, distinct, free_text, merged, recorded
 
 FILES, RECIPES, WEBSITE = recorded("files"), recorded("recipes"), recorded("website")
 REVIEWS = recorded("reviews")
@@ -39,7 +40,7 @@ def restore(tmp_path_factory, monkeypatch):
     def write(saved):
         folder = tmp_path_factory.mktemp("saved")
         for name, text in saved["files"].items():
-            (folder / name).parent.mkdir(exist_ok=True)
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_text(text, "utf-8")
         monkeypatch.chdir(folder)
         for variable in "XDG_CONFIG_HOME", "APPDATA":
@@ -83,6 +84,28 @@ def test_every_practice_answer_is_shown_and_is_still_correct(saved, restore):
             assert line is None or f"because of line {line}" in card.result.value
 
 
+@each_saved("choices")
+def test_both_quizzes_and_the_steppers_language_are_kept(saved, restore, monkeypatch):
+    chosen = restore(saved)
+    for name in "opening", "closing":
+        quiz = labkit.merge_or_not(answers=name == "closing")
+        answers = [ballot.answer for ballot in quiz.children[1::2] if ballot.answer]
+        assert [answer.line for answer in answers] == chosen[name]
+    assert chosen["score"] in quiz.children[-1].value
+    monkeypatch.setattr(stepper, "_language_chosen", None)
+    assert stepper._wants_php()
+
+
+@pytest.mark.slow
+def test_every_prediction_keeps_its_answer(restore):
+    choices = {commit: one["choices"][0] for commit, one in FILES.items() if "choices" in one}
+    assert choices
+    for saved in distinct(choices).values():
+        for key, was_correct in restore(saved)["predictions"].items():
+            verdict = labkit.predict(key).children[-1].value
+            assert ("Correct" if was_correct else "Not quite") in verdict, key
+
+
 @each_commit
 def test_the_terminal_remembers_the_stack(commit, restore):
     stack = restore(FILES[commit]["stack"])
@@ -103,6 +126,16 @@ def test_both_rules_of_a_job_open_and_can_be_saved_again(commit):
         saved = reopen(old)
         again = json.loads(record(saved.decision, form="pr", **saved.typed).json)
         assert (free_text(again), again["answers"]) == (free_text(old), old["answers"])
+
+
+@pytest.mark.parametrize("file", ["decision.json", "decision.md"])
+@pytest.mark.parametrize("commit", [key for key in WEBSITE if "files" in WEBSITE[key]["job"]])
+def test_one_file_opens_with_both_rules(commit, file):
+    job = WEBSITE[commit]["job"]
+    first = load(job["files"][file])
+    for saved, old in zip([first, *first.others], job["records"], strict=True):
+        assert (saved.problems, saved.answers) == ([], old["answers"])
+        assert saved.typed == free_text(old)
 
 
 @pytest.mark.slow
