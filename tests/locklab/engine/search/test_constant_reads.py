@@ -31,6 +31,11 @@ def always_reduce(monkeypatch):
 def test_final_states_match_the_brute_force_oracle(always_reduce, monkeypatch):
     finals, reduced = set(), 0
     monkeypatch.setattr(brute, "_is_wrong", lambda *final: bool(finals.add(repr(final))))
+
+    def record(lab):
+        brute.check(0)(lab)
+        lab.has_read_time = False  # Otherwise, the engine calls the check again with the time 0.
+
     for seed in range(40):
         draw = random.Random(seed)
         programs = {name: tuple(draw.choices(READS * 2 + OTHERS, k=4)) for name in "AB"}
@@ -40,7 +45,7 @@ def test_final_states_match_the_brute_force_oracle(always_reduce, monkeypatch):
         brute.enumerate_all(programs, salt=0, nodes_max=10**6, **bounds)
         expected = set(finals)
         finals.clear()
-        result = explore(brute.as_workers(programs), check=brute.check(0), first=True, **bounds)
+        result = explore(brute.as_workers(programs), check=record, first=True, **bounds)
         assert finals == expected, (programs, bounds)
         reduced += result.reads_reduced
     assert reduced > 10
