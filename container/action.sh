@@ -40,9 +40,9 @@ unpack_mariadb() {
     chmod 755 "$RUNNER_TEMP/bin/mariadbd"
 }
 
-# With --dialect, a --setup command can create the tables without any SQL file.
+# A --setup command can create the tables without any SQL file. Laravel needs not even --dialect.
 database=$SQL
-if [[ $OPTIONS == *--dialect* || $OPTIONS == *--sql* ]]; then database=yes; fi
+if [[ $OPTIONS == *--dialect* || $OPTIONS == *--sql* || -f artisan ]]; then database=yes; fi
 
 if command -v apt-get >/dev/null; then
     if ! dpkg --status libfaketime &>/dev/null; then
