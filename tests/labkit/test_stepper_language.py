@@ -114,8 +114,9 @@ def test_the_switch_survives_a_restart_until_the_setting_changes(tmp_path, monke
     assert "def buy" in text(open_stepper())
 
 
-def test_code_without_php_needs_no_note_in_python():
-    assert "Note:" not in text(screen())
+def test_code_without_php_has_neither_the_button_nor_a_note():
+    shown = screen()
+    assert "Note:" not in text(shown) and shown.named["Show PHP"].layout.display == "none"
 
 
 def test_a_damaged_setting_leaves_the_stepper_in_python():
@@ -123,15 +124,14 @@ def test_a_damaged_setting_leaves_the_stepper_in_python():
     assert "def buy" in text(open_stepper())
 
 
-@pytest.mark.parametrize("language", ["php", "python"])
-def test_an_edited_worker_says_so_at_every_step(language):
-    database_setting.FILE.write_text(f'{{"database": "postgresql", "language": "{language}"}}')
+def test_an_edited_worker_keeps_the_button_which_says_why_there_is_no_php():
     worker, settings = chapter_stepper(*LEASE)
     worker.__globals__["RELEASE"] = "return 0"
     shown = screen("", worker, **settings)
-    shown.click("A")
-    assert "def buy" in text(shown) and "unedited code" in text(shown)
-    assert shown.named["Show Python" if language == "php" else "Show PHP"].layout.display == "none"
+    assert "Note:" not in text(shown) and shown.named["Show PHP"].layout.display is None
+    for button in "Show PHP", "A":
+        shown.click(button)
+        assert "def buy" in text(shown) and "unedited code" in text(shown)
 
 
 def test_code_without_php_is_not_blamed_on_an_edit(php_reader):
