@@ -25,6 +25,7 @@ def customer(lab: Lab) -> None:
     lab.shared.db = sqlite(
         "CREATE TABLE customers (id INT PRIMARY KEY, credit INT, version INT)",
         f"INSERT INTO customers VALUES (1, {shop.CREDIT}, 0)",
+        "CREATE TABLE rejections (credit INT)",
     )
 
 
@@ -43,19 +44,20 @@ def checkout(
     check_owner: bool = True,
     ttl: int | None = 10,
     minimum_credit: int = shop.PRICE,
-) -> Callable[[Me], bool]:
+) -> Callable[[Me], bool | None]:
     """Build the chapter's fixed worker. Changing any argument introduces one bug."""
 
-    def buy(me: Me) -> bool:
+    def buy(me: Me) -> bool | None:
         token, db = me.token(), me.shared.db
         if not me.redis.set(LOCK, token, nx=True, ex=ttl):
             return False
         try:
             credit, version = db.execute("SELECT credit, version FROM customers").rows[0]
             if credit < minimum_credit:
-                # If only the lock changed, the checker would catch this mutant for the learner.
-                me.redis.incr("rejected")
-                return False
+                # The checker would catch this mutant for the learner if it changed only the lock,
+                # or if it returned the same as for a busy lock.
+                db.execute("INSERT INTO rejections VALUES (?)", credit)
+                return None
             sql = "UPDATE customers SET credit = ?, version = version + 1 WHERE id = 1"
             if check_version:
                 result = db.execute(f"{sql} AND version = ?", credit - shop.PRICE, version)
@@ -110,7 +112,7 @@ def _grade(test: Callable[[Any], Any]) -> Mark:
     return Mark(True, f"Your test accepts the correct worker and catches all {len(MUTANTS)} bugs.")
 
 
-def _failure(test: Callable[[Any], Any], worker: Callable[[Me], bool]) -> str | None:
+def _failure(test: Callable[[Any], Any], worker: Callable[[Me], bool | None]) -> str | None:
     """Return the first line of the failed assertion, or None if the test passes."""
     # After the limit, searches return at once, so the watchdog also ends a loop of searches.
     with time_limit.within_work(WORK_MAX), time_limit.within(SECONDS_MAX):
