@@ -16,9 +16,18 @@ inputs:
 runs:
   using: composite
   steps:
+    # The runner's own Python may be too old, but it stays on PATH for the workers.
+    - id: python
+      uses: actions/setup-python@v6
+      # It has no build for some containers, whose python3 is then used.
+      continue-on-error: true
+      with:
+        python-version: "3.15"
+        update-environment: false
     - shell: bash
       # Inputs are passed as environment variables to prevent shell injection.
       env:
+        CHECKER_PYTHON: ${{ steps.python.outputs.python-path || 'python3' }}
         WORKER: ${{ inputs.worker }}
         SQL: ${{ inputs.sql }}
         OPTIONS: ${{ inputs.options }}

@@ -14,7 +14,7 @@ from locklab.programs.isolation import seccomp
 from tests.php_stacks import UNUSED_PHP_EXTENSIONS
 from tests.tiers import needs_of
 
-#: Python 3.11 collects garbage after every 700 allocations, and a search makes millions.
+#: Python collects garbage after every 2,000 allocations, and a search makes millions.
 ALLOCATIONS_PER_COLLECTION = 50_000
 #: Tests with one of these requirements keep every extension.
 PHP_FRAMEWORKS = {"current-php", "laravel", "laravel-framework"}

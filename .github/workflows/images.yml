@@ -26,7 +26,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version: "3.15"
       - run: pip install jupyter-repo2docker==2026.4.0
       - run: repo2docker --no-run --image-name lock-lab-binder .
       - run: docker run --rm lock-lab-binder python -m labkit

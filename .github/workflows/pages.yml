@@ -23,12 +23,15 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     container:
-      image: python:3.11-bookworm
+      image: python:3.15-bookworm
       options: --init
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
       - run: git config --global --add safe.directory "$PWD"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
       - run: .ci/install website
       - run: python3 lab.py test --repeats --group website
 
@@ -45,11 +48,11 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version: "3.15"
       # Bundles Python, PostgreSQL and the editor for the browser.
       - uses: actions/setup-node@v6
         with:
-          node-version: "22"
+          node-version: "26"
       # Some bug pages are computed on MariaDB. lab.py installs PostgreSQL itself.
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends mariadb-server-core
       # The Binder and source links come from GITHUB_SERVER_URL and GITHUB_REPOSITORY, which the runner

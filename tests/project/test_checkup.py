@@ -137,14 +137,14 @@ def test_versions_are_compared_as_numbers(older, newer):
     assert checkup._numbers(older) < checkup._numbers(newer)
 
 
-@pytest.mark.parametrize("version", [(3, 11, 0), (3, 14, 0), (3, 99, 0)])
-def test_python_3_11_or_newer_is_ready(monkeypatch, version):
+@pytest.mark.parametrize("version", [(3, 14, 0), (3, 15, 0), (3, 99, 0)])
+def test_python_3_14_or_newer_is_ready(monkeypatch, version):
     screen()  # import the packages while the version is still the real one
     monkeypatch.setattr(sys, "version_info", version)
     assert screen()[1] == 0
 
 
-@pytest.mark.parametrize("version", [(3, 9, 0), (3, 10, 1)])
+@pytest.mark.parametrize("version", [(3, 9, 0), (3, 13, 1)])
 def test_an_older_python_is_not_ready(monkeypatch, version):
     monkeypatch.setattr(sys, "version_info", version)
     shown, code = screen()

@@ -171,7 +171,7 @@ def tool(wheel, tmp_path_factory) -> Installed:
 def test_the_light_install_is_small_and_explains_how_to_add_the_workbook(tool):
     packages = uv("pip", "list", "--format=json", "--python", tool.python).stdout
     names = {package["name"] for package in json.loads(packages)}
-    assert len(names - {"async-timeout"}) <= 14  # redis-py needs that before Python 3.11.3
+    assert len(names) <= 14
     alone = tool.run()
     assert (alone.returncode, alone.stdout) == (1, "")
     assert "pip install" in alone.stderr and "locklab[workbook,servers] @ file://" in alone.stderr

@@ -48,7 +48,7 @@ def test_repo2docker_uses_our_python_environment_and_post_build_script():
     ran = uv(*run, cwd=ROOT, timeout=300)
     output = ran.stdout + ran.stderr
     assert ran.returncode == 0, output
-    assert "python=3.12" in output, "Binder would take another Python"
+    assert "python=3.14" in output, "Binder would take another Python"
     assert re.search(r'env update .*--file "binder/environment\.yml"', output)
     assert "RUN ./binder/postBuild" in output
     assert "/environment.yml" not in re.sub(r"binder/environment\.yml", "", output)
@@ -117,8 +117,6 @@ def test_the_collected_wheels_suffice_for_an_offline_install(tmp_path):
     """
     lock, wheels = tmp_path / "requirements.lock", tmp_path / "wheels"
     names = ("redis", "hiredis", "fakeredis", "sortedcontainers", "lupa", "greenlet")
-    if sys.version_info < (3, 11, 3):
-        names += ("async-timeout",)
     lock.write_text(part_of_the_lock(*names), "utf-8")
     collect, install = (
         [

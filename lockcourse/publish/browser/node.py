@@ -11,8 +11,7 @@ from pathlib import Path
 from lockcourse.publish.browser.cache import cached
 
 LOCK_FILE = Path(__file__).with_name("package-lock.json")
-#: Pyodide and esbuild need this major version.
-_MIN_VERSION = 18
+_MIN_VERSION = 26
 
 
 class Unavailable(Exception):

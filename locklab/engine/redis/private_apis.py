@@ -452,12 +452,7 @@ class FakeClock:
 
 #: The policy class that creates and tracks each thread's event loop. It is None if Python has no
 #: policies, as is planned for 3.16.
-LoopPolicy: type | None = getattr(
-    asyncio.events,
-    "_BaseDefaultEventLoopPolicy" if sys.version_info >= (3, 14) else "BaseDefaultEventLoopPolicy",
-    None,
-)
-_TASK_IS_PER_THREAD = sys.version_info >= (3, 14)
+LoopPolicy: type | None = getattr(asyncio.events, "_BaseDefaultEventLoopPolicy", None)
 _RUN_ONCE = asyncio.BaseEventLoop._run_once.__code__  # type: ignore[attr-defined]
 
 
@@ -519,11 +514,10 @@ def set_running_loop(loop: asyncio.AbstractEventLoop | None) -> None:
 def suspend_task() -> asyncio.Task[Any] | None:
     """Detach the current task from this thread, and return it for `resume_task`.
 
-    Python 3.14 tracks the current task per thread, which all greenlets share. Earlier versions
-    track it per event loop, so there is nothing to detach.
+    Python tracks the current task per thread, which all greenlets share.
     """
     task = None
-    if _TASK_IS_PER_THREAD and (loop := running_loop()) and (task := asyncio.current_task(loop)):
+    if (loop := running_loop()) and (task := asyncio.current_task(loop)):
         asyncio._leave_task(loop, task)
     return task
 
@@ -562,11 +556,8 @@ def mark_started(thread: threading.Thread, ident: int) -> None:
     untyped: Any = thread
     untyped._started.set()
     untyped._ident = ident
-    if sys.version_info >= (3, 13):
-        handle = threading._make_thread_handle(0)
-        handle._set_done()
-        setattr(thread, "_os_thread_handle" if sys.version_info >= (3, 14) else "_handle", handle)
-    untyped._is_stopped = True
+    untyped._os_thread_handle = threading._make_thread_handle(0)  # type: ignore[attr-defined]
+    untyped._os_thread_handle._set_done()
 
 
 def random_functions() -> list[str]:

@@ -16,7 +16,6 @@ objects that refer to its handle or client, such as a lock.
 from __future__ import annotations
 
 import inspect
-import sys
 from collections.abc import Hashable, Iterator, Mapping
 from types import FrameType
 from typing import Any
@@ -187,14 +186,7 @@ def _is_tail_call(frame: FrameType) -> bool:
 
 
 def _variables(frame: FrameType) -> dict[str, Any]:
-    """Return a copy of a frame's local variables.
-
-    Before Python 3.13, reading `f_locals` caches the values on the frame. That cache is cleared so
-    that it does not keep them alive.
-    """
+    """Return a copy of a function frame's local variables."""
     if not frame.f_code.co_flags & inspect.CO_OPTIMIZED:
-        raise NotComparable  # in a module or class body, clearing f_locals would delete variables
-    variables = dict(frame.f_locals)
-    if sys.version_info < (3, 13):
-        frame.f_locals.clear()
-    return variables
+        raise NotComparable  # a module or class body
+    return dict(frame.f_locals)

@@ -37,7 +37,6 @@ from locklab.engine.runtime.process import IDLE, Process, Thread
 _ORIGINAL = SimpleNamespace(
     run_forever=asyncio.BaseEventLoop.run_forever,
     sleep=asyncio.sleep,
-    wait_for=asyncio.wait_for,
     as_completed=asyncio.as_completed,
 )
 #: Event loop methods with these prefixes are not simulated, apart from the exceptions below.
@@ -255,11 +254,3 @@ async def sleep(process: Process, delay: float, result: Any = None) -> Any:
         return await _ORIGINAL.sleep(0, result)
     await loop.suspend(Waiting(ms, "sleeps"))  # type: ignore[attr-defined]
     return result
-
-
-async def wait_for(process: Process, awaitable: Awaitable[Any], timeout: float | None) -> Any:
-    """Implement `asyncio.wait_for` without an extra task, as Python 3.12 and later do."""
-    if timeout is not None and timeout <= 0:
-        return await _ORIGINAL.wait_for(awaitable, timeout)
-    async with asyncio.timeout(timeout):
-        return await awaitable

@@ -141,8 +141,6 @@ _PATCHES: list[tuple[Any, str, Replacement]] = [
     (asyncio, "sleep", tasks.sleep),
     *real_sockets.PATCHES,
 ]
-if sys.version_info < (3, 12):
-    _PATCHES.append((asyncio, "wait_for", tasks.wait_for))
 
 
 def _random_function(name: str) -> Replacement:

@@ -19,7 +19,7 @@ def empty_cache(tmp_path, monkeypatch):
     ("programs", "reason"),
     [
         ({}, "`node` is not installed"),
-        ({"node": "echo v16.20.2"}, "Node.js 18 or later, and this is v16.20.2"),
+        ({"node": "echo v16.20.2"}, "Node.js 26 or later, and this is v16.20.2"),
         ({"node": "echo v18.19.0"}, "`npm` is not installed"),
         ({"node": "echo v18.19.0", "npm": "echo code ENOTFOUND >&2; exit 1"}, "(code ENOTFOUND)"),
     ],
