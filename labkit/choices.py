@@ -27,7 +27,7 @@ def load(name: str) -> object:
     folder = progress.readers_folder()
     try:
         return json.loads((folder / FOLDER / f"{name}.json").read_bytes()) if folder else None
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

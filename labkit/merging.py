@@ -223,7 +223,7 @@ def _load(file: Path) -> _Answers:
     """Read the opening answers, ignoring anything missing or damaged."""
     try:
         saved = json.loads(file.read_text("utf-8"))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
     if not isinstance(saved, dict):
         return {}

@@ -28,7 +28,7 @@ class FaultyProxy(socketserver.ThreadingTCPServer):
         self._mutex = threading.Lock()
         self.disarm()
 
-    def __enter__(self) -> "FaultyProxy":
+    def __enter__(self) -> FaultyProxy:
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
         return self
 

@@ -33,10 +33,10 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
     try:
         yield
-    except (AssertionError, pytest.fail.Exception):
+    except AssertionError, pytest.fail.Exception:
         if item.get_closest_marker("upstream_bug") and (packages := unconfirmed_packages()):
             pytest.skip(f"{', '.join(packages)} may have fixed the bug in {item.name}. {ADVICE}")
         raise

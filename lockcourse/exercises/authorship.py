@@ -43,7 +43,7 @@ def is_starter(answer: Iterable[object], chapter: str, grader: str) -> bool:
     try:
         starter = _starter_cell(chapter, grader)
         return not starter.body or all(_is_unchanged(part, starter) for part in answer)
-    except (OSError, ValueError, TypeError, SyntaxError, files.WorkbookError):
+    except OSError, ValueError, TypeError, SyntaxError, files.WorkbookError:
         return False  # for example, a function that has no source, unlike any starter
 
 
@@ -86,5 +86,5 @@ def _is_copy(part: object, folder: Path) -> bool:
         path = Path(part).absolute()
         original = files.source() / folder / path.name
         return path.parent.name == folder.name and path.read_bytes() == original.read_bytes()
-    except (OSError, ValueError):  # a missing file, or text that is not a path
+    except OSError, ValueError:  # a missing file, or text that is not a path
         return False

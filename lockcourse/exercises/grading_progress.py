@@ -6,14 +6,12 @@ import contextlib
 import os
 import time
 from collections.abc import Iterator, Sequence
-from typing import TypeVar
 
 from lockcourse.workbook.files import MODE_VARIABLE
 from locklab.engine import progress
 
 #: Real seconds from the start of the grading to the first message.
 DELAY_S = 2.0
-T = TypeVar("T")
 
 
 class _Display(progress.ProgressDisplay):
@@ -45,7 +43,7 @@ def shown() -> contextlib.AbstractContextManager[object]:
     return progress.shared(_Display())
 
 
-def numbered(scenarios: Sequence[T]) -> Iterator[T]:
+def numbered[T](scenarios: Sequence[T]) -> Iterator[T]:
     """Yield the scenarios, and include the number of the current one in the progress."""
     display = progress.shared_display.get()
     for number, scenario in enumerate(scenarios, 1):

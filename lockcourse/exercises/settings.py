@@ -49,7 +49,7 @@ def load(file: Path) -> Settings | None:
         return None
     except OSError as error:
         problem = f"cannot be read: {error.strerror}"
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         problem = f"is damaged: it must name one of {', '.join(CHOICES)}, and may name a language"
     raise LabkitError(
         f"Your setting, {file}, {problem}. Run choose_database() at the end of chapter 00 and "

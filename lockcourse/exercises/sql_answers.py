@@ -32,6 +32,6 @@ def _reads_row_count(answer: Answer) -> bool:
         return code is None or "rowcount" in code.co_names
     try:
         source = Path(answer).expanduser().read_text("utf-8", "replace")
-    except (OSError, ValueError):  # it is PHP source, not a path
+    except OSError, ValueError:  # it is PHP source, not a path
         source = str(answer)
     return bool(_PHP_ROW_COUNT.search(source))

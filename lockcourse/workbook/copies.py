@@ -75,7 +75,7 @@ def fingerprint(notebook: str) -> str:
         cells = json.loads(notebook)["cells"]
         parts = [[c["cell_type"], "".join(c["source"]), c.get("attachments")] for c in cells]
         parts = [[kind, source, files] for kind, source, files in parts if source.strip() or files]
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         parts = [["not a notebook", notebook, None]]
     return hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
 
@@ -188,7 +188,7 @@ def _read_record(copies: Path) -> dict[str, str]:
     """Load the fingerprints. If they are unreadable, any copy that differs counts as edited."""
     try:
         return dict(json.loads(_read(copies / RECORD)))
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return {}
 
 

@@ -19,10 +19,9 @@ Markdown cell that starts with `LABEL`, and which the copies, the website and th
 import html
 import re
 from collections.abc import Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 Cell = dict[str, Any]
-AnyCell = TypeVar("AnyCell", bound=Cell)
 
 END = "<!-- end of answer -->"
 LABEL = "<!-- only in the original -->"
@@ -40,7 +39,7 @@ _CONCLUSION = re.compile(rf"(?ms)^{END}\s*(.*?)\s*(?=^#{{2,}} |^\*\*Try it|\Z)")
 _PREVIEW_END = "Run the cell to answer.\n"
 
 
-def without_labels(cells: list[AnyCell]) -> list[AnyCell]:
+def without_labels[AnyCell: Cell](cells: list[AnyCell]) -> list[AnyCell]:
     """Remove the cells that are meant only for someone who reads the original."""
     return [cell for cell in cells if not "".join(cell["source"]).startswith(LABEL)]
 

@@ -40,7 +40,7 @@ def trace_to(program: Program, origin: Origin) -> Trace | None:
         for move in schedule:
             execution.make(move)
         return execution.unjudged_trace(partial=not execution.is_complete())
-    except (LabkitError, LabkitBug):  # such as a step that needs a run, after the time limit
+    except LabkitError, LabkitBug:  # such as a step that needs a run, after the time limit
         return None
 
 

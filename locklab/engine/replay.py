@@ -123,7 +123,7 @@ class Execution:
         space, state = self.space, self.state
         try:
             return space.has_ended(state) or not (space.can_run(state) or self.enabled())
-        except (NotModelled, LabkitBug, OutOfTime):
+        except NotModelled, LabkitBug, OutOfTime:
             if self.broken is None:
                 raise
             return False

@@ -12,7 +12,6 @@ import signal
 import threading
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import TypeVar
 
 from locklab.engine.runtime import time_limit
 
@@ -26,10 +25,8 @@ _LINES_PER_TIME_CHECK = 1000
 #: Explains a search that reached its time limit because of the amount of output.
 STILL_PARSING = "A worker's output was still being parsed"
 
-_Line = TypeVar("_Line")
 
-
-def time_limited(lines: Iterable[_Line]) -> Iterator[_Line]:
+def time_limited[Line](lines: Iterable[Line]) -> Iterator[Line]:
     """Yield the lines, checking periodically whether the search has reached its time limit."""
     for count, line in enumerate(lines, 1):
         if count % _LINES_PER_TIME_CHECK == 0:

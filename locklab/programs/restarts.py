@@ -7,23 +7,20 @@ during one. Nothing from that step is recorded, and another run repeats it.
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import ParamSpec, TypeVar
 
 from locklab.engine.model.errors import LabkitError, NotModelled
 
 _MAX_ATTEMPTS = 10
-_P = ParamSpec("_P")
-_R = TypeVar("_R")
 
 
 class Disturbed(LabkitError):
     """A run has been discarded. The user sees the message only if every restart fails too."""
 
 
-def with_restarts(attempt: Callable[_P, _R]) -> Callable[_P, _R]:
+def with_restarts[**P, R](attempt: Callable[P, R]) -> Callable[P, R]:
     """Make a function start over whenever its run is disturbed, up to a limit."""
 
-    def repeat(*arguments: _P.args, **options: _P.kwargs) -> _R:
+    def repeat(*arguments: P.args, **options: P.kwargs) -> R:
         for _ in range(_MAX_ATTEMPTS):
             try:
                 return attempt(*arguments, **options)

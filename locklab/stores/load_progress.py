@@ -6,12 +6,10 @@ import contextlib
 import sys
 from collections.abc import Iterable, Iterator
 from time import monotonic
-from typing import TypeVar
 
 from locklab.sql.script import ScriptStatement
 
 _INTERVAL_S = 3
-Sql = TypeVar("Sql", bound=str)
 
 
 def notify(message: str) -> None:
@@ -20,7 +18,7 @@ def notify(message: str) -> None:
             print(message, file=sys.stderr, flush=True)
 
 
-def with_progress(statements: Iterable[Sql], activity: str = "Loading") -> Iterator[Sql]:
+def with_progress[Sql: str](statements: Iterable[Sql], activity: str = "Loading") -> Iterator[Sql]:
     """Yield the statements, and report the position in their file every few seconds."""
     reported = monotonic()
     for sql in statements:

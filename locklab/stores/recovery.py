@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable
-from typing import Concatenate, ParamSpec, TypeVar
+from typing import Concatenate
 
 from locklab.stores.server_process import ServerGone
 
@@ -23,12 +23,9 @@ class Breakable:
         self.broken = True
 
 
-B = TypeVar("B", bound=Breakable)
-P = ParamSpec("P")
-R = TypeVar("R")
-
-
-def breaks_if_interrupted(method: Callable[Concatenate[B, P], R]) -> Callable[Concatenate[B, P], R]:
+def breaks_if_interrupted[B: Breakable, **P, R](
+    method: Callable[Concatenate[B, P], R],
+) -> Callable[Concatenate[B, P], R]:
     """Mark the method's object as broken if it is interrupted or loses a connection."""
 
     @functools.wraps(method)

@@ -162,7 +162,7 @@ def _transcode(statements: Iterable[ScriptStatement]) -> Iterator[ScriptStatemen
         try:
             decoded = sql.with_text(decode(sql))
             decoded.copy_data = sql.copy_data and decode(sql.copy_data)
-        except (UnicodeDecodeError, LookupError):
+        except UnicodeDecodeError, LookupError:
             raise LabkitError(
                 f"{sql.location}: the text cannot be read as {encoding.upper()}. Save the file as "
                 "UTF-8, or declare its encoding, as in SET client_encoding = 'LATIN1'."

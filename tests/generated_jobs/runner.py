@@ -90,7 +90,7 @@ def _run(arguments: list[str], folder: Path) -> tuple[str, str]:
     ):
         try:
             status = main(arguments)
-        except (Exception, SystemExit):  # one crash must not discard the rest of a long run
+        except Exception, SystemExit:  # one crash must not discard the rest of a long run
             return "error", report.getvalue() + traceback.format_exc()
     if status == 130:
         raise KeyboardInterrupt

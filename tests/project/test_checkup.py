@@ -167,7 +167,6 @@ def test_it_works_where_no_package_is_installed():
 
 
 def test_the_worst_case_fits_one_screen(monkeypatch):
-    monkeypatch.setattr(sys, "version_info", (3, 10, 1))
     monkeypatch.setenv("PATH", "")
     monkeypatch.setattr(checkup, "CHROMIUM_PATHS", ())
     states = [checkup.MISSING, checkup.TOO_OLD, checkup.BROKEN] * 4

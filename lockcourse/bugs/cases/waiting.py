@@ -61,7 +61,7 @@ def treat_busy_as_error(me: Me) -> str:
     try:
         if not me.redis.set(KEY, me.token(), nx=True, px=TTL_MS):
             raise RuntimeError("could not get the lock")
-    except (redis.RedisError, RuntimeError):
+    except redis.RedisError, RuntimeError:
         return "error"
     return "acquired"
 

@@ -34,7 +34,7 @@ def load_stack(path: Path) -> dict[str, str]:
     """The remembered answers. A missing or damaged file has none, so the user is asked again."""
     try:
         answers = json.loads(path.read_bytes())
-    except (OSError, ValueError, RecursionError):
+    except OSError, ValueError, RecursionError:
         return {}
     return stack_in(answers) if isinstance(answers, dict) else {}
 

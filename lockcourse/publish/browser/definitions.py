@@ -118,7 +118,7 @@ class _Selection:
 def _statements(source: str, cell: int) -> list[Statement]:
     try:
         return [_analyze(node, cell) for node in _split_imports(ast.parse(source).body)]
-    except (SyntaxError, ValueError, RecursionError, MemoryError):  # as the parser reports them
+    except SyntaxError, ValueError, RecursionError, MemoryError:  # as the parser reports them
         return [Statement(cell, None, _guess_assigned(source), frozenset())]
 
 

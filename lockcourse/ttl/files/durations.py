@@ -391,7 +391,7 @@ def _from_numbers(source: Iterable[Any], unit: str | None, origin: str) -> Durat
     for value in items:
         try:
             numbers.append(float(value))
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             raise LabkitError(
                 f"{locate(len(numbers))} is {value!r}, which is not a number."
             ) from None

@@ -177,7 +177,7 @@ def _read(frame: Frame) -> SourceLine | None:
     """Return None for code without a file, such as that of `eval`."""
     try:
         line = Path(frame.file).read_bytes().splitlines()[frame.line - 1]
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return None
     code = shortened(line.decode("utf-8", "replace").strip(), _MAX_CODE_LENGTH)
     return SourceLine(_relative(frame.file), frame.line, frame.approximate, code)

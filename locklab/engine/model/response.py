@@ -261,7 +261,7 @@ def _decode_json(text: str) -> str:
     def decode(match: re.Match[str]) -> str:
         try:
             fields = json.loads(base64.urlsafe_b64decode(f"{match[0]}=="))
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return match[0]
         is_encrypted = fields.keys() >= {"iv", "value", "mac"}  # by Laravel, so nothing is readable
         return match[0] if is_encrypted else f"base64({_tidy(json.dumps(fields))})"
@@ -291,7 +291,7 @@ def _read_body(body: bytes, content_type: str) -> tuple[str, str, dict[str, str]
         value = json.loads(text)
         for name, leaf in _leaves(value, FIELD, ""):
             fields[BODY if name == FIELD else name].append(leaf)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         visible = text[:_MAX_VISIBLE]
         if "html" in content_type:
             page = _PageText()

@@ -53,7 +53,7 @@ def differing_keys(actual: bytes | str, expected: bytes | str) -> dict[str, KeyC
     try:
         ours, theirs = _read(actual), _read(expected)
         return dict(sorted(_compare(ours, theirs, "")))
-    except (ValueError, RecursionError, zlib.error):
+    except ValueError, RecursionError, zlib.error:
         return None
 
 
@@ -61,7 +61,7 @@ def read_session(payload: bytes) -> _Session | None:
     """Return the keys and values of a session, or None if the payload cannot be read."""
     try:
         return _read(payload)
-    except (ValueError, RecursionError, zlib.error):
+    except ValueError, RecursionError, zlib.error:
         return None
 
 
@@ -80,7 +80,7 @@ def read_django_messages(stored: str) -> list[str]:
     try:
         messages = json.loads(_unsigned(signed) if signed else stored)
         return [str(text) for _marker, _is_safe, _level, text, *_ in messages]
-    except (ValueError, TypeError, RecursionError, zlib.error):
+    except ValueError, TypeError, RecursionError, zlib.error:
         return []
 
 

@@ -510,7 +510,7 @@ def _run_to_outcome(work: Callable[[], Any]) -> Ended:
     """Run worker code and capture its return value or exception. Checker errors propagate."""
     try:
         return Ended(RETURNED, work())
-    except (LabkitError, LabkitBug, Crashed):
+    except LabkitError, LabkitBug, Crashed:
         raise
     except (Exception, SystemExit) as error:
         raise_if_internal(error)

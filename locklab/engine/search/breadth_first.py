@@ -11,18 +11,17 @@ import heapq
 import math
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitBug
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.runtime import time_limit
 
-S = TypeVar("S")
-Edges = Sequence[tuple[Move, S]]
+type Edges[S] = Sequence[tuple[Move, S]]
 
 
-class Layers(Generic[S]):
+class Layers[S]:
     """Iterates over the states at depth 0, 1, 2 and so on, counting the paths to each.
 
     Schedules that reach the same state at the same depth are counted together from there on, so a
@@ -66,7 +65,7 @@ class Layers(Generic[S]):
             next_layer[successor] = get(successor, 0) + path_count
 
 
-def best_schedule(
+def best_schedule[S](
     start: S,
     length: int,
     successors: Callable[[S], Iterable[tuple[Move, S]]],
@@ -108,7 +107,7 @@ def best_schedule(
     raise LabkitBug("No schedule leads to a state that was reached.")
 
 
-class Search(Generic[S]):
+class Search[S]:
     """An incremental breadth-first search that keeps the state graph for later queries.
 
     Args:

@@ -46,7 +46,7 @@ from __future__ import annotations
 import functools
 import re
 from collections.abc import Callable, Hashable, Iterable, Sequence
-from typing import Any, NamedTuple, ParamSpec, TypeVar
+from typing import Any, NamedTuple
 
 from locklab.engine.model import resp, shapes
 from locklab.engine.model.commands import Command, Waiting
@@ -61,8 +61,6 @@ CONFIRMING_STEPS = 200
 #: How long a worker may take to settle: in waits, and in idle periods after which it did more.
 _WAITS_MAX, _IDLE_PERIODS_MAX = 100, 10
 _DIGITS = re.compile(r"[0-9]+")
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class IdleLoop(NamedTuple):
@@ -91,14 +89,14 @@ class _Settled(NamedTuple):
     round: list[Stretch]
 
 
-def _none_on_error(method: Callable[P, T]) -> Callable[P, T | None]:
+def _none_on_error[**P, T](method: Callable[P, T]) -> Callable[P, T | None]:
     """Looking ahead must not end the search, which reports an error if a schedule reaches it."""
 
     @functools.wraps(method)
     def guarded(*arguments: P.args, **keywords: P.kwargs) -> T | None:
         try:
             return method(*arguments, **keywords)
-        except (NondeterminismError, OutOfTime):
+        except NondeterminismError, OutOfTime:
             raise
         except LabkitError:
             return None

@@ -189,7 +189,7 @@ def until_error() -> Iterator[None]:
     """End an experiment at an error that the search reports itself, if a schedule reaches it."""
     try:
         yield
-    except (NondeterminismError, OutOfTime):
+    except NondeterminismError, OutOfTime:
         raise  # the search would not detect this again
     except LabkitError:
         return

@@ -75,6 +75,6 @@ def _datetime_text(state: bytes | bytearray) -> str:
     try:
         year, month, day, hour, minute, second = struct.unpack(">H5B3x", state)
         time = datetime(year, month, day, hour, minute, second, int.from_bytes(state[7:], "big"))
-    except (struct.error, ValueError):
+    except struct.error, ValueError:
         return ""
     return time.isoformat(timespec="microseconds")

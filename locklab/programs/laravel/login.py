@@ -55,7 +55,7 @@ class Login:
             if "problem" in result:
                 raise RequestFailed(f"{self}: {result['problem']}.")
             session.log_in(request, response, result["headers"], result["token"])
-        except (ValueError, KeyError, TypeError):  # The application answered instead.
+        except ValueError, KeyError, TypeError:  # The application answered instead.
             raise RequestFailed(
                 f"{self}: the login {response.comparable().describe()}. Read the application's "
                 "log, or log in with --before instead."

@@ -42,7 +42,7 @@ from locklab.programs.web.syntax import Request
 from locklab.programs.web.threads import Thread
 
 #: Yields each request, and is sent its response once the server has finished with it.
-Conversation = Generator[Request, RawResponse, None]
+Conversation = Generator[Request, RawResponse]
 
 _POLL_INTERVALS_S = 0.001, 0.02
 #: How much virtual time may pass without a command, while the server starts or owes a response.

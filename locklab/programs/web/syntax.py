@@ -249,7 +249,7 @@ def _split_item(item: str) -> tuple[str, str, str]:
                 f"{value} exceeds the limit of {MAX_FILE_BYTES / 1e6:g} MB. Use a smaller example."
             )
         content = decode_text(data)
-    except (OSError, RuntimeError, UnicodeDecodeError):
+    except OSError, RuntimeError, UnicodeDecodeError:
         raise ValueError(
             f'"{item}" refers to the file {value}, which cannot be read as UTF-8 text. If the '
             f"value begins with an @, write '{name}{separator[:-1]}\\@{value}'."

@@ -89,7 +89,7 @@ def blocked_threads(pids: Sequence[int], may_wake: Callable[[], bool]) -> list[T
                 if (thread := _inspect(pid, thread_id)) is None:
                     return None
                 threads.append(thread)
-    except (OSError, struct.error):  # one has just ended
+    except OSError, struct.error:  # one has just ended
         return None
     if may_wake() or list(map(clock.idle_switch_counts, pids)) != switch_counts:
         return None

@@ -71,7 +71,7 @@ def parse_target(url: str) -> Target:
     """
     try:
         return _parse(url.strip())
-    except (ValueError, AttributeError, TypeError):  # their messages may quote the password
+    except ValueError, AttributeError, TypeError:  # their messages may quote the password
         raise NotChecked(_INVALID) from None
 
 

@@ -99,7 +99,7 @@ def _identify(path: str) -> Installation | None:
         result = subprocess.run(
             command, stdin=subprocess.DEVNULL, capture_output=True, timeout=STARTUP_TIMEOUT_S
         )
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return None
     match = re.search(r" Ver (\d+\.\d+\.\S+)", result.stdout.decode(errors="replace"))
     return Installation(path, *product_and_version(match[1])) if match else None

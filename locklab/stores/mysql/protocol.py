@@ -381,7 +381,7 @@ def _rewrite_integer(data: bytes, change: Callable[[bytes], bytes]) -> bytes:
     """Apply `change` to the digits of a binary integer, such as a process ID."""
     try:
         return int(change(b"%d" % int.from_bytes(data, "little"))).to_bytes(len(data), "little")
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return data
 
 

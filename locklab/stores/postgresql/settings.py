@@ -32,7 +32,7 @@ class Setting(NamedTuple):
         unit = self.value.lstrip("0123456789.")
         try:
             return round(float(self.value.removesuffix(unit)) * _UNIT_MS[unit.strip()])
-        except (KeyError, ValueError):
+        except KeyError, ValueError:
             if self.value == "default":
                 return None
         raise NotModelled(

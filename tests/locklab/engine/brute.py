@@ -90,7 +90,7 @@ def _do(request: tuple, stop_if: str, catch: bool, name: str) -> Iterator[Any]:
     request = tuple(name if word == "me" else word for word in request)
     try:
         reply = yield request
-    except (redis.TimeoutError, redis.ConnectionError):
+    except redis.TimeoutError, redis.ConnectionError:
         if not catch:
             raise
         reply = "time-out"

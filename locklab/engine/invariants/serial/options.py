@@ -9,11 +9,9 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from locklab.engine.invariants.serial.late_arrivals import LateArrivals
-
-_T = TypeVar("_T")
 
 
 class Options(NamedTuple):
@@ -44,11 +42,11 @@ class Options(NamedTuple):
     may_stop: frozenset[str] = frozenset()
 
 
-def shared_property(compute: Callable[[Any], _T]) -> functools.cached_property[_T]:
+def shared_property[T](compute: Callable[[Any], T]) -> functools.cached_property[T]:
     """A cached property that `self.origin` computes, so no view's options can leak into it."""
 
     @functools.wraps(compute)
-    def get(self: Any) -> _T:
+    def get(self: Any) -> T:
         return compute(self) if self.origin is self else getattr(self.origin, compute.__name__)
 
     return functools.cached_property(get)

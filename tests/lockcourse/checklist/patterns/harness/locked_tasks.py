@@ -40,7 +40,7 @@ class LockedTasks:
             values += [1] * (function.__code__.co_argcount - 1 - len(values))  # The row's ID.
             try:
                 function(_bound_task(message), *values)
-            except (Ignore, Retry):
+            except Ignore, Retry:
                 pass
 
         return run

@@ -189,7 +189,7 @@ class PythonRuntime:
     def call(self, function, *arguments):
         try:
             return self.namespace[function](*arguments)
-        except (CodeError, AssertionError):
+        except CodeError, AssertionError:
             raise
         except Exception as error:
             raise CodeError(type(error).__name__, str(error)) from error
