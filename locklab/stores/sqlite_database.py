@@ -170,15 +170,23 @@ class _Authorizer:
     callback, so the database would never be freed.
 
     Attributes:
+        statement: the one that SQLite is compiling.
         denial_reason: why the last operation was denied, for the error message.
     """
 
+    statement: Statement
     denial_reason = ""
 
-    def __call__(self, action: int, first: str | None, second: str | None, *_: Any) -> int:
-        """Allow or deny one operation of a statement that SQLite is compiling."""
+    def __call__(
+        self, action: int, first: str | None, second: str | None, _: Any, trigger_or_view: Any
+    ) -> int:
+        """Allow or deny one operation. `Database` itself handles the columns' defaults."""
         name = (second or "").lower()
-        if action == sqlite3.SQLITE_FUNCTION and name in _NONDETERMINISTIC:
+        if (
+            action == sqlite3.SQLITE_FUNCTION
+            and name in _NONDETERMINISTIC
+            and (trigger_or_view or name in _names_outside_defaults(self.statement))
+        ):
             self.denial_reason = f"{name}() is nondeterministic: {advice.instead_of_sqlite(name)}"
         elif action in _CREATE_TEMP_ACTIONS:
             self.denial_reason = "a temporary table belongs to one connection"
@@ -312,7 +320,7 @@ class Database:
     def _run(self, connection: sqlite3.Connection, argv: Argv) -> tuple[bytes, bool]:
         """Execute a statement. Return the reply and whether it failed with SQLITE_BUSY."""
         statement, self._authorizer.denial_reason = statement_of(argv), ""
-        sql = statement.text
+        self._authorizer.statement, sql = statement, statement.text
         if statement.verb not in _VERBS and sqlite3.complete_statement(sql + ";"):
             self._reject_unsupported_verb(statement)
         cursor = connection.cursor()
@@ -336,7 +344,7 @@ class Database:
             )
 
     def _record_defaults(self, statement: Statement, schema: tuple[Any, ...]) -> None:
-        """The authorizer does not see the functions that a column's default calls."""
+        """Remember each column that an INSERT has left to a nondeterministic default."""
         for (table, column), function in _nondeterministic_defaults(schema).items():
             omits_column = statement.contains(f"into {table} (", 'into "" (', "default values")
             if omits_column and table in statement.names and column not in statement.names:
@@ -401,6 +409,17 @@ class Database:
             rows = self._admin.execute(f"SELECT 0, * FROM {quoted}").fetchall()
         columns = tuple(column for _, column, *_ in info)
         return Table(name, columns, tuple(position for _, position in keys), tuple(rows))
+
+
+def _names_outside_defaults(statement: Statement) -> set[str]:
+    """Return a statement's names, apart from those in `DEFAULT value` and `DEFAULT (...)`."""
+    defaults: set[int] = set()
+    for index, word in enumerate(statement.words):
+        if word == "default" and statement.starts_with("(", at=index + 1):
+            defaults.update(*statement.arguments(index))
+        elif word == "default":
+            defaults.add(index + 1)
+    return {token.name for index, token in enumerate(statement.tokens) if index not in defaults}
 
 
 @lru_cache(maxsize=64)

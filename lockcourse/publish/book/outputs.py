@@ -10,7 +10,7 @@ from typing import Any
 import mistune
 from pygments import highlight
 from pygments.formatters import HtmlFormatter
-from pygments.lexers import get_lexer_by_name
+from pygments.lexers import get_lexer_by_alias
 
 from lockcourse import demonstration
 from lockcourse.crowd import picture as crowd
@@ -68,7 +68,7 @@ def _listing(source: str, language: str) -> str:
 
 def highlighted(source: str, language: str) -> str:
     """Return code as HTML with the same lines. PHP needs no opening tag."""
-    lexer = get_lexer_by_name(language, stripnl=False, startinline=not source.startswith("<?php"))
+    lexer = get_lexer_by_alias(language, stripnl=False, startinline=not source.startswith("<?php"))
     return highlight(f"{source}\n", lexer, HtmlFormatter(nowrap=True)).removesuffix("\n")
 
 

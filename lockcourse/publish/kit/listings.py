@@ -5,7 +5,7 @@ import textwrap
 
 from pygments import highlight as pygmentize
 from pygments.formatters import HtmlFormatter
-from pygments.lexers import get_lexer_by_name
+from pygments.lexers import get_lexer_by_alias
 
 from lockcourse.workbook.files import WorkbookError
 
@@ -20,7 +20,7 @@ def highlight(code: str, language: str, numbered: bool = False, mark: str = "") 
     """
     code = textwrap.dedent(code).strip("\n").rstrip()
     lines = code.splitlines()
-    lexer = get_lexer_by_name(language, startinline=True)
+    lexer = get_lexer_by_alias(language, startinline=True)
     html = pygmentize(code, lexer, HtmlFormatter(nowrap=True)).rstrip()
     if mark:
         html = "\n".join(

@@ -4,7 +4,7 @@ from datetime import datetime
 
 import pytest
 
-from locklab import NotModelled, explore, replay
+from locklab import LabkitError, NotModelled, explore, replay
 from locklab.sql import MYSQL, POSTGRESQL, parse
 from locklab.stores import postgres
 from locklab.stores.mysql import dialect as mysql
@@ -148,6 +148,30 @@ def test_sqlite_refuses_to_use_a_default_from_the_real_clock(seeded):
     tables, insert = ([LOG, implicit], "SELECT 1") if seeded else ([LOG], implicit)
     with pytest.raises(NotModelled, match=r"uses log\.at, .* datetime\.now\(\)"):
         run("sqlite", lambda db, me: body(db, me, insert), tables)
+
+
+def test_sqlite_accepts_a_default_in_parentheses():
+    table = "CREATE TABLE log (id INT, at TEXT DEFAULT (datetime('now')))"
+    insert = "INSERT INTO log (id) VALUES (1)"
+    assert run("sqlite", lambda db, me: db.execute(insert).rowcount, [table]) == 1
+
+
+@pytest.mark.parametrize(
+    ("schema", "statement"),
+    [
+        ([], "INSERT INTO log (id) VALUES (CURRENT_TIMESTAMP)"),
+        ([], 'SELECT "random"()'),
+        (["CREATE VIEW dice AS SELECT random() AS n"], "SELECT n FROM dice"),
+        (
+            ["CREATE TRIGGER t AFTER DELETE ON log BEGIN SELECT CURRENT_TIMESTAMP; END"],
+            "DELETE FROM log",
+        ),
+        (["CREATE TABLE t (at TEXT DEFAULT ('') CHECK (at < CURRENT_TIMESTAMP))"], "SELECT 1"),
+    ],
+)
+def test_sqlite_refuses_such_a_function_everywhere_else(schema, statement):
+    with pytest.raises(LabkitError, match=r"\(\) is nondeterministic"):
+        run("sqlite", lambda db, me: db.execute(statement).rows, [LOG, *schema])
 
 
 def refused(database, *cases):

@@ -19,9 +19,9 @@ def empty_cache(tmp_path, monkeypatch):
     ("programs", "reason"),
     [
         ({}, "`node` is not installed"),
-        ({"node": "echo v16.20.2"}, "Node.js 26 or later, and this is v16.20.2"),
-        ({"node": "echo v18.19.0"}, "`npm` is not installed"),
-        ({"node": "echo v18.19.0", "npm": "echo code ENOTFOUND >&2; exit 1"}, "(code ENOTFOUND)"),
+        ({"node": "echo v24.11.0"}, "Node.js 26 or later, and this is v24.11.0"),
+        ({"node": "echo v26.0.0"}, "`npm` is not installed"),
+        ({"node": "echo v26.0.0", "npm": "echo code ENOTFOUND >&2; exit 1"}, "(code ENOTFOUND)"),
     ],
 )
 def test_without_node_or_a_network_it_leaves_out_the_runtime(
@@ -40,7 +40,7 @@ def test_without_node_or_a_network_it_leaves_out_the_runtime(
 
 
 def test_it_says_so_if_the_cache_cannot_be_written(tmp_path, monkeypatch):
-    monkeypatch.setattr(node, "run", lambda arguments: "v20.0.0")
+    monkeypatch.setattr(node, "run", lambda arguments: "v26.0.0")
     (tmp_path / "cache").touch()
     assert "Set XDG_CACHE_HOME" in build(tmp_path / "site")
 
