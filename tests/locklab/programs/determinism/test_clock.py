@@ -3,6 +3,7 @@
 import contextlib
 import math
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -110,6 +111,25 @@ def test_a_wait_is_ended_by_the_checker_itself(tmp_path, monkeypatch):
     code = "if os.fork(): os.wait()\nelse: time.sleep(60); incr()"
     worker = process(python_program.command("import os, time\n" + code))
     assert replay(worker, "A t A", workers="A").steps[-1].reply == "2"
+
+
+@pytest.mark.parametrize("look", [clock.current_wait, clock.is_busy])
+@pytest.mark.parametrize(
+    ("name", "seconds", "is_skipped"),
+    [("node", 1280, True), ("node", 2000, False), ("php", 10, False)],
+)
+def test_only_a_short_sleep_of_node_is_skipped(tmp_path, look, name, seconds, is_skipped):
+    program = shutil.copy(shutil.which("sleep"), tmp_path / name)
+    with subprocess.Popen([program, str(seconds)]) as child:
+        try:
+            wait_until(lambda: clock.stat_fields(child.pid)[0] == "S")
+            look(child.pid)
+            if is_skipped:
+                assert child.wait(10) == 0
+            else:
+                assert current_sleep(child).ms == seconds / 10
+        finally:
+            child.kill()
 
 
 def test_a_process_that_cannot_be_traced_is_reported():
