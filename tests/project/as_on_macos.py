@@ -41,7 +41,7 @@ def override(module: ModuleType, values: dict[str, object]) -> None:
     def attribute(name: str, original: object) -> property:
         def get(_: ModuleType) -> object:
             value = real.get(name, ABSENT)
-            if value is original and is_project(sys._getframe(1).f_code.co_filename):
+            if value is original and is_project(sys._getframe(2).f_code.co_filename):
                 value = values[name]
             if value is ABSENT:
                 raise AttributeError(name)
@@ -52,7 +52,9 @@ def override(module: ModuleType, values: dict[str, object]) -> None:
     members = {name: attribute(name, real[name]) for name in values if name in real}
     # importlib creates every other module by calling type(sys).
     constructor = {"__new__": lambda _, *arguments: ModuleType(*arguments)}
-    module.__class__ = type("module", (ModuleType,), members | constructor)
+    # Without its own lookup, Python would specialize the code that reads these, and skip them.
+    lookup = {"__getattribute__": lambda self, name: ModuleType.__getattribute__(self, name)}
+    module.__class__ = type("module", (ModuleType,), members | constructor | lookup)
 
 
 def is_hidden(path: object) -> bool:

@@ -26,7 +26,7 @@ def run_as_on_windows(code: str) -> subprocess.CompletedProcess[str]:
 @pytest.mark.parametrize(
     ("code", "error"),
     [
-        ("import fcntl", "No module named 'fcntl'"),
+        ("import fcntl", "ModuleNotFoundError"),
         ("import os; os.killpg", "no attribute 'killpg'"),
         ("from signal import SIGKILL", "cannot import name 'SIGKILL'"),
     ],

@@ -55,7 +55,7 @@ def packed() -> str:
 def pack(value: object) -> str:
     """Encode a value as gzipped JSON in Base64."""
     text = json.dumps(value, separators=(",", ":"))
-    return base64.b64encode(gzip.compress(text.encode(), mtime=0)).decode()
+    return base64.b64encode(gzip.compress(text.encode(), compresslevel=9)).decode()
 
 
 def data() -> dict[str, Any]:

@@ -17,6 +17,7 @@ from locklab.engine.model.symfony_entries import with_readable_times
 _CONTROL_CHARACTER = re.compile(rb"[\x01-\x08\x0e-\x1f\x7f]")
 #: The standard or the URL-safe alphabet. Shorter random strings may decode to text by chance.
 _BASE64 = re.compile(rb"[0-9A-Za-z+/_-]{16,}={0,2}")
+_FROM_URL_SAFE = bytes.maketrans(b"-_", b"+/")
 _PICKLE_PROTOCOLS = b"\x80\x02", b"\x80\x03", b"\x80\x04", b"\x80\x05"
 _PICKLE_LAYOUT = {"PROTO", "FRAME", "BINPUT", "LONG_BINPUT"}
 _PICKLE_CONSTANTS = {"NONE": "None", "NEWTRUE": "True", "NEWFALSE": "False"}
@@ -45,7 +46,7 @@ def decode(value: bytes) -> bytes | None:
     if not _BASE64.fullmatch(value):
         return None
     try:
-        inner = base64.urlsafe_b64decode(value + b"==")
+        inner = base64.b64decode(value.translate(_FROM_URL_SAFE) + b"==")
     except ValueError:
         return None
     return inner if is_text(inner) else decode(inner)

@@ -79,11 +79,11 @@
     if (!text) throw new Error("It is empty.");
     try {
       return JSON.parse(text);
-    } catch ({ message }) {
-      if (!text.startsWith("{")) throw new Error("It is not JSON. Look for a file whose name starts with lock-lab-saved-work.");
+    } catch (cause) {
+      if (!text.startsWith("{")) throw new Error("It is not JSON. Look for a file whose name starts with lock-lab-saved-work.", { cause });
       const lastLine = text.slice(text.lastIndexOf("\n") + 1);
       const isClosed = /^(}|{.*})$/.test(lastLine); // an indented brace closes only an entry
-      throw new Error(isClosed ? `Its JSON is damaged (${message}).` : "It is cut off. Copy or export it again.");
+      throw new Error(isClosed ? `Its JSON is damaged (${cause.message}).` : "It is cut off. Copy or export it again.", { cause });
     }
   }
 
@@ -127,14 +127,14 @@
         }
         return { key, value, outcome };
       });
-    } catch ({ name }) {
+    } catch (cause) {
       for (const [key, old] of replaced.reverse()) { // in this order, each old value fits again
         if (old === null) localStorage.removeItem(key);
         else localStorage.setItem(key, old);
       }
-      throw new Error(name === "QuotaExceededError"
+      throw new Error(cause.name === "QuotaExceededError"
         ? "It does not fit into this browser's storage for the site. Keep the file, and import it in another browser."
-        : "This browser does not let the site save it. Allow the site to store data, or use another browser.");
+        : "This browser does not let the site save it. Allow the site to store data, or use another browser.", { cause });
     }
   }
 

@@ -53,7 +53,7 @@ def test_a_time_that_nothing_compares_is_written_instantly():
 @pytest.mark.repeat
 def test_a_sleep_that_writes_have_outlasted_does_not_turn_the_clock_back():
     code = SPEND_LINK + '    call("SET", "seen", now())\n'
-    sleep = 'if os.environ["LABKIT_WORKER"] == "A": select.poll().poll(1)'
+    sleep = 'if os.environ["LABKIT_WORKER"] == "A": select.select([], [], [], 0.001)'
     trace = replay(program(sleep + code), "A C C C C C t", workers="ABC", partial=True)
     assert [step.at_ms for step in trace.steps[-2:]] == [2, 2]
 

@@ -77,6 +77,8 @@ async def main():
     while True: await asyncio.sleep(0.1)
 asyncio.run(main())
 """
+#: Debian's Python, because conda's ends a timed wait at once; see "Platforms" in docs/limits.md.
+THREADED_SERVER = "/usr/bin/python3 -S app.py"
 THREADS = """
 import os, socket, threading, time
 def ask(*words):
@@ -223,7 +225,7 @@ def test_a_threads_timer_is_either_a_periodic_job_or_the_requests_work(
     folder, start, work, verdict
 ):
     (folder / "app.py").write_text(THREADS.replace("START", start).replace("WORK", work))
-    result = search(request(f"{sys.executable} -S app.py", "POST /"))
+    result = search(request(THREADED_SERVER, "POST /"))
     assert result.verdict == verdict
     assert ('periodic job, which sends "DEL old"' in str(result)) == (verdict == "undecided")
 
@@ -235,7 +237,7 @@ def test_a_background_thread_that_polls_for_work_is_not_left_out_silently(folder
         THREADS.replace("START", start).replace("WORK", "jobs.append(1)")
     )
     with pytest.raises(NotModelled, match="from a timer after its response"):
-        alone(request(f"{sys.executable} -S app.py", "POST /"), "")
+        alone(request(THREADED_SERVER, "POST /"), "")
 
 
 def test_a_server_that_only_ticks_has_not_answered(folder, monkeypatch):
