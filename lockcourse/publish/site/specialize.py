@@ -104,7 +104,7 @@ class _Editor(ast.NodeVisitor):
             self._replace(self._start(node), self._end(node), self._spellings[node.id])
 
     def visit_JoinedStr(self, node: ast.JoinedStr) -> None:
-        """Leave f-strings alone, because Python 3.11 misreports the positions inside them."""
+        """Leave f-strings alone."""
 
     def visit_IfExp(self, node: ast.IfExp) -> None:
         test = self._truth(node.test)
