@@ -28,7 +28,7 @@ from locklab.engine.replay import Execution
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, StateSpace
 
-#: `virtual_time` would replace plain aliases. From Python 3.13, these two are the same class.
+#: `virtual_time` would replace plain aliases.
 _REAL_LOCK = SimpleNamespace(factory=threading.Lock, type=LockType)
 
 
