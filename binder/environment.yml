@@ -22,7 +22,7 @@ dependencies:
   # Runtime libraries
   - cloudpickle>=3.1
   - h11>=0.16
-  - greenlet>=3.5.1
+  - greenlet>=3.5.6
   - matplotlib-base>=3.10  # without Qt, which would double the download
   - mistune>=3.1
   - numpy>=2.0
