@@ -22,7 +22,9 @@ on_linux = pytest.mark.skipif(
 
 def test_inputs_reach_the_shell_only_through_environment_variables():
     assert len(ACTION["inputs"]) == 3 and "${{" not in STEP["run"]
-    assert {f"${{{{ inputs.{name} }}}}" for name in ACTION["inputs"]} <= set(STEP["env"].values())
+    inputs = {f"${{{{ inputs.{name} }}}}" for name in ACTION["inputs"]}
+    python = "${{ steps.python.outputs.python-path || 'python3' }}"
+    assert {*inputs, python} == set(STEP["env"].values())
     assert all(name.isupper() for name in STEP["env"])
 
 

@@ -1,5 +1,6 @@
 """The notebooks and commands start on Windows, which `as_on_windows.py` simulates."""
 
+import re
 import subprocess
 import sys
 
@@ -26,13 +27,13 @@ def run_as_on_windows(code: str) -> subprocess.CompletedProcess[str]:
 @pytest.mark.parametrize(
     ("code", "error"),
     [
-        ("import fcntl", "ModuleNotFoundError"),
+        ("import fcntl", "No module named 'fcntl'|module 'fcntl' was not found"),
         ("import os; os.killpg", "no attribute 'killpg'"),
         ("from signal import SIGKILL", "cannot import name 'SIGKILL'"),
     ],
 )
 def test_the_simulation_hides_what_windows_lacks(code, error):
-    assert error in run_as_on_windows(f"__name__ = 'locklab'; {code}").stderr
+    assert re.search(error, run_as_on_windows(f"__name__ = 'locklab'; {code}").stderr)
 
 
 @pytest.mark.repeat(portable=True)
