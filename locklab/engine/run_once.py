@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import contextlib
 import math
-import threading
 from _thread import LockType
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -28,8 +27,8 @@ from locklab.engine.replay import Execution
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, StateSpace
 
-#: `virtual_time` would replace plain aliases.
-_REAL_LOCK = SimpleNamespace(factory=threading.Lock, type=LockType)
+#: `virtual_time` would replace a plain alias.
+_REAL_LOCK = SimpleNamespace(type=LockType)
 
 
 class SharedLockHeld(NotModelled):
@@ -132,5 +131,5 @@ def _python_locks(program: Program) -> Iterator[Iterable[LockType]]:
     for obj in reachable_objects(program.functions):
         if isinstance(obj, _REAL_LOCK.type):
             yield [obj]
-        elif isinstance(obj, defaultdict) and obj.default_factory is _REAL_LOCK.factory:
+        elif isinstance(obj, defaultdict) and obj.default_factory is _REAL_LOCK.type:
             yield obj.values()
