@@ -390,6 +390,7 @@ class RequestController(Controller):
         assert self.run.clock is not None
         ms = max(math.ceil(after_ms - 1e-6), 1)
         self._unreported_ms += ms
+        self.run.clock.count_step()  # or the loop could round the rest of a sleep up by 1 ms
         self.run.clock.set(self.run.clock.now_ms + ms)
         for wait in waits:
             clock.end_wait(wait)

@@ -10,6 +10,7 @@ import pytest
 from locklab import explore, replay, request, serializable_outcome
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.programs import call_stacks
+from locklab.programs.determinism import clock
 from locklab.programs.web import exchange, listeners, request_controller
 from tests.requirements import NODE_MODULES
 
@@ -178,7 +179,10 @@ def test_on_the_real_clock_another_server_cannot_hold(folder):
     assert "after its response was not checked" in str(result)
 
 
-def test_idle_ticks_are_no_steps_but_a_sleep_between_them_is(folder):
+@pytest.mark.parametrize("earlier_runs", range(7))
+def test_idle_ticks_are_no_steps_but_a_sleep_between_them_is(folder, monkeypatch, earlier_runs):
+    """The clock's jitter depends on the earlier runs, and must not change the sleep's length."""
+    monkeypatch.setattr(clock, "_RUN_COUNTER", itertools.count(earlier_runs))
     worker = ticking(
         folder, "await incr(b'a'), await asyncio.sleep(0.35), await incr(b'b'), respond()"
     )
