@@ -11,8 +11,9 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from locklab.engine.model.timestamps import start_s
-from locklab.programs.determinism import clock
+from locklab.programs.determinism import clock, semaphores
 from locklab.programs.determinism.clock import Wait
+from locklab.programs.isolation.seccomp import FUTEX_CLOCK_REALTIME
 
 _COLUMN = 0 if platform.machine() == "x86_64" else 1
 #: The calls, besides those with a timeout, in which a thread waits for an event, on x86-64 and
@@ -37,7 +38,7 @@ _SYSCALLS = {
 _SYSCALL_NAMES = {str(numbers[_COLUMN]): name for name, numbers in _SYSCALLS.items()}
 #: glibc passes these to futex(2) when it waits until a given time.
 _FUTEX_WAIT_BITSET, _FUTEX_BITSET_MATCH_ANY = 9, 0xFFFF_FFFF
-_FUTEX_PRIVATE_FLAG, _FUTEX_CLOCK_REALTIME = 128, 256
+_FUTEX_PRIVATE_FLAG = 128
 
 
 class Thread(NamedTuple):
@@ -48,7 +49,7 @@ class Thread(NamedTuple):
         sites: two ways to recognize this wait: by its place in the code, and by its call and first
             argument. The place changes, for example, when glibc stops assuming a single thread.
         is_parked: whether only another thread can wake it, like an idle member of a pool.
-        deadline_ms: when its wait for a lock or an event times out, if it does; see `timer`.
+        deadline_ms: the virtual time at which its wait for a lock or an event times out, if any.
     """
 
     pid: int
@@ -64,13 +65,16 @@ class Thread(NamedTuple):
     def timer(self, now_ms: int) -> Wait | None:
         """Return its wait for a lock or an event, if that has a timeout.
 
-        libfaketime does not translate the deadline of sem_clockwait, which Python uses, so that is
-        a virtual time. The duration of any other wait, or an overdue one, is unknown: infinity.
+        Python's deadlines are virtual times, because libfaketime does not translate that of
+        sem_clockwait, and `semaphores` restores that of sem_timedwait. The duration of any other
+        wait, or an overdue one, is unknown: infinity.
         """
         if self.deadline_ms is None:
             return None
-        ms = math.floor(self.deadline_ms - start_s() * 1_000 - now_ms)
-        return self.wait._replace(call=clock.TIMED_FUTEX, ms=ms if ms >= 0 else math.inf)
+        ms = self.deadline_ms - now_ms
+        return self.wait._replace(
+            call=clock.TIMED_FUTEX, ms=math.floor(ms) if ms >= 0 else math.inf
+        )
 
 
 def blocked_threads(pids: Sequence[int], may_wake: Callable[[], bool]) -> list[Thread] | None:
@@ -117,10 +121,13 @@ def _inspect(pid: int, thread_id: int) -> Thread | None:
 def _deadline_ms(pid: int, arguments: Sequence[str]) -> float | None:
     """Decode the arguments of a futex call, which stay in place if the call is restarted."""
     _, operation, _, timeout, _, bitset = (int(each, 16) for each in arguments[:6])
-    command = operation & ~(_FUTEX_PRIVATE_FLAG | _FUTEX_CLOCK_REALTIME)
+    command = operation & ~(_FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME)
     if not timeout or command != _FUTEX_WAIT_BITSET or ~bitset & _FUTEX_BITSET_MATCH_ANY:
         return None
-    return 0 if operation & _FUTEX_CLOCK_REALTIME else clock.timespec_ms(pid, timeout)
+    deadline_ms = clock.timespec_ms(pid, timeout)
+    if operation & FUTEX_CLOCK_REALTIME:
+        return semaphores.virtual_deadline_ms(deadline_ms) or -math.inf
+    return deadline_ms - start_s() * 1_000
 
 
 def ancestors(pids: Iterable[int]) -> set[int]:

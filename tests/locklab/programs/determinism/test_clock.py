@@ -1,6 +1,7 @@
 """A process is observed correctly, however long the checker is delayed while it looks."""
 
 import contextlib
+import ctypes
 import math
 import os
 import shutil
@@ -9,12 +10,13 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from locklab import explore, process, replay
 from locklab.engine.model.errors import NotModelled
-from locklab.programs.determinism import clock, ptrace
+from locklab.programs.determinism import clock, ptrace, semaphores
 from tests.locklab.programs import python_program
 
 pytestmark = pytest.mark.needs("virtual-time")
@@ -202,6 +204,43 @@ def compute():
 def test_a_measured_duration_does_not_depend_on_real_time(work, elapsed_ns):
     code = f"start = time.time_ns()\n{work}\nstore(time.time_ns() - start)"
     assert stored_values(code) == {elapsed_ns}
+
+
+def test_a_wait_for_another_thread_does_not_time_out_at_once():
+    code = """
+from concurrent.futures import ThreadPoolExecutor, wait
+store(len(wait([ThreadPoolExecutor().submit(lambda: [compute() for _ in range(9)])], 30).done))
+"""
+    assert stored_values(code) == {1}
+
+
+def test_a_wait_for_a_semaphore_with_no_time_left_ends_at_once():
+    code = """
+import ctypes
+semaphore, now = (ctypes.c_long * 4)(), (ctypes.c_long * 2)(*divmod(time.time_ns(), 10**9))
+store(ctypes.CDLL(None).sem_timedwait(semaphore, now))
+"""
+    assert stored_values(code) == {-1}
+
+
+@pytest.mark.parametrize(
+    ("program", "after_start_ns", "deadline_ms"),
+    [
+        ("python3.15", 3_000_001, 30_100),
+        ("python3.15", 2_999_999, 30_100),
+        ("python3.15", 10 * 10**9, None),  # a condition variable's wait of 1 ms
+        ("node", 3_000_000, None),
+    ],
+)
+def test_only_a_semaphores_deadline_is_corrected(monkeypatch, program, after_start_ns, deadline_ms):
+    start_ns = time.time_ns()
+    monkeypatch.setattr(semaphores, "_start_ns", lambda _: start_ns)
+    monkeypatch.setattr(clock, "executable_name", lambda _: program)
+    timespec = (ctypes.c_long * 2)(*divmod(start_ns + after_start_ns, 10**9))
+    address, virtual = ctypes.addressof(timespec), SimpleNamespace(now_ms=100)
+    if corrected := semaphores.corrected_timespec(os.getpid(), address, virtual):
+        ctypes.memmove(timespec, corrected, len(corrected))
+    assert semaphores.virtual_deadline_ms(clock.timespec_ms(os.getpid(), address)) == deadline_ms
 
 
 def test_an_absolute_sleep_keeps_its_length_in_an_old_process(tmp_path):

@@ -4,13 +4,14 @@ import itertools
 import socket
 import subprocess
 import sys
+import time
 
 import pytest
 
 from locklab import explore, replay, request, serializable_outcome
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.programs import call_stacks
-from locklab.programs.determinism import clock
+from locklab.programs.determinism import clock, semaphores
 from locklab.programs.web import exchange, listeners, request_controller
 from tests.requirements import NODE_MODULES
 
@@ -78,8 +79,6 @@ async def main():
     while True: await asyncio.sleep(0.1)
 asyncio.run(main())
 """
-#: Debian's Python, because conda's ends a timed wait at once; see "Platforms" in docs/limits.md.
-THREADED_SERVER = "/usr/bin/python3 -S app.py"
 THREADS = """
 import os, socket, threading, time
 def ask(*words):
@@ -229,9 +228,19 @@ def test_a_threads_timer_is_either_a_periodic_job_or_the_requests_work(
     folder, start, work, verdict
 ):
     (folder / "app.py").write_text(THREADS.replace("START", start).replace("WORK", work))
-    result = search(request(THREADED_SERVER, "POST /"))
+    result = search(request(f"{sys.executable} -S app.py", "POST /"))
     assert result.verdict == verdict
     assert ('periodic job, which sends "DEL old"' in str(result)) == (verdict == "undecided")
+
+
+def test_a_threads_timer_keeps_its_length_even_if_the_sandbox_is_slow(folder, monkeypatch):
+    correct = semaphores.corrected_timespec
+    monkeypatch.setattr(
+        semaphores, "corrected_timespec", lambda *call: time.sleep(0.1) or correct(*call)
+    )
+    work = "threading.Timer(5.25, ask, ('INCR', 'n')).start()"
+    (folder / "app.py").write_text(THREADS.replace("START", "").replace("WORK", work))
+    assert "5250 ms INCR n 1" in alone(request(f"{sys.executable} -S app.py", "POST /"), "t A")
 
 
 @pytest.mark.parametrize("wait", ["time.sleep", "threading.Event().wait"])
@@ -241,7 +250,7 @@ def test_a_background_thread_that_polls_for_work_is_not_left_out_silently(folder
         THREADS.replace("START", start).replace("WORK", "jobs.append(1)")
     )
     with pytest.raises(NotModelled, match="from a timer after its response"):
-        alone(request(THREADED_SERVER, "POST /"), "")
+        alone(request(f"{sys.executable} -S app.py", "POST /"), "")
 
 
 def test_a_server_that_only_ticks_has_not_answered(folder, monkeypatch):
