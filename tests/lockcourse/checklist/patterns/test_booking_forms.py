@@ -1,5 +1,6 @@
 """What a booking's form meets: a retry, the Back button, a cancellation and a deadline."""
 
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -103,6 +104,52 @@ def test_a_token_books_once(pattern: str, variant: str, framework: str, database
 
     literal = scenario("no_overlap")["literal"]
     run(pattern, framework, database, story, variant)
+
+
+#: Controllers that get the room or its type as an object, as on `/rooms/{room}/bookings`.
+LARAVEL_CONTROLLER = r"""<?php function formToken($name) {
+    $room = $type = (new \App\Models\Room)->forceFill(['id' => 1, 'name' => $name]);
+    $request = \Illuminate\Http\Request::create('/?form_id=form&from=10&until=12');
+    $route = (new \Illuminate\Routing\Route('GET', '/', fn () => null))->bind($request);
+    $route->setParameter('room', $room);
+    $route->setParameter('type', $type);
+    $request->setRouteResolver(fn () => $route);
+    return %s;
+}"""
+PHP_CONTROLLER = """<?php function formToken($name) {
+    $room = $type = new class($name) {
+        public function __construct(private string $name) {}
+        public function __toString() { return $this->name; }
+    };
+    [$formId, $roomId, $typeId, $from, $until] = ['form', 1, 1, '10', '12'];
+    return %s;
+}"""
+
+
+@each_stack("laravel")
+@each_listing
+def test_the_printed_token_survives_an_edit_to_the_room(
+    pattern: str, framework: str, database: str
+) -> None:
+    [expression] = re.findall(
+        r"another time: (.*)\.\n", render(pattern, framework, database).source
+    )
+
+    def story(site: Site) -> None:
+        def token(name: str) -> str:
+            if base_language(framework) == "php":
+                return site.worker.call("form_token", name)
+            form = {"form_id": "form", "from_text": "10", "until_text": "12"}
+            return eval(expression, form | dict(room=name, room_type=name, room_id=1, type_id=1))
+
+        booked = site.book(token("Attic"))
+        assert site.book(token("Loft")) == booked
+        site.lab.sql(CANCEL)
+        assert site.book(token("Studio")) is None, "A late retry undid the cancellation."
+        assert token("Attic") == "form:1:10:12"
+
+    controller = LARAVEL_CONTROLLER if framework == "laravel" else PHP_CONTROLLER
+    run(pattern, framework, database, story, php=controller % expression)
 
 
 @each_stack("")
