@@ -5,10 +5,13 @@ from unittest.mock import patch
 
 import pytest
 
-from lockcourse.checklist.code.folders import languages
+from lockcourse.checklist.code.folders import DATABASES, LANGUAGES, languages
 from tests.lockcourse.checklist.patterns.callbacks.running import on
+from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
+from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
+from tests.tiers import repeat_unless
 
 
 class Checkout:
@@ -85,6 +88,45 @@ def test_charge_guards(framework, database):
 
     with open_lab(steps, framework, database, "charge") as lab:
         lab.run()
+
+
+@pytest.mark.parametrize(
+    "framework, database",
+    [
+        pytest.param(*one, marks=requirements(*one) + repeat_unless(one == ("laravel", "mariadb")))
+        for one in ((language, database) for language in LANGUAGES for database in DATABASES)
+    ],
+)
+@pytest.mark.parametrize("status", ["pending", "paid"])
+def test_marking_an_order_as_seen_does_not_deadlock_with_settling_it(status, framework, database):
+    def setup(lab):
+        # Only in a large table does MariaDB update one attempt through the index on order_id.
+        rows = [(1, status), *((order, "paid") for order in range(2, 600))]
+        orders = ", ".join(f"({order}, '{state}', 50)" for order, state in rows)
+        attempts = ", ".join(
+            f"('{order:032}', {order}, 50, 'card', '{state}', 'ana', 0)" for order, state in rows
+        )
+        lab.sql(f"INSERT INTO orders VALUES {orders}")
+        lab.sql(
+            "INSERT INTO charge_attempts (id, order_id, cents, card_token, status, unseen_by,"
+            f" created_at) VALUES {attempts}"
+        )
+        if database == "mariadb":
+            lab.sql("ANALYZE TABLE charge_attempts")
+
+    def work(worker):
+        if worker.name == "A":
+            worker.call("settle_charge", worker.db, 1, f"{1:032}", "paid")
+        worker.call("mark_seen", worker.db, 1)
+
+    def check(lab):
+        attempt = lab.sql("SELECT status, unseen_by FROM charge_attempts WHERE order_id = 1")
+        assert attempt == [("paid", None)]
+        return "The order is paid and seen."
+
+    case = Case("seen", work, check, setup, variant="charge", wrap_in_transaction=False)
+    with Lab("idempotency_key", case, framework, database) as lab:
+        sweep(lab, work, ["switch"], False)
 
 
 FAKE_HTTP = r"""<?php
