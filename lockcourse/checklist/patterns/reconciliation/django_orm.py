@@ -33,6 +33,7 @@ def send_or_reconcile(reference, provider, on_result):
 
     Schedule resume_requests(). It never sends a charge, because the customer may have ordered
     again. One that is still missing after SETTLE_SECONDS becomes "rejected".
+    Until the outcome is known, refuse the same customer's new checkout, or they can pay twice.
     Nobody repeats an automatic payment, so have your billing job retry it after a rejection.
     # else
     `provider.send()` returns "done" or "rejected", which are final, or "pending". It must not

@@ -3,12 +3,14 @@
 import pytest
 
 from lockcourse.checklist.code.folders import languages
+from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.model import catalogue, next_questions
 from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
+from tests.lockcourse.checklist.test_comments import prose
 
 MINUTE, HOUR = 60, 3600
 
@@ -97,6 +99,13 @@ def test_a_checkout_charges_once_although_the_provider_forgets_its_key(
     case = Case("checkout", click, check, setup, finish=two_days, changes_schema=True, **options)
     with Lab(main["code_id"], case, framework, database) as lab:
         lab.run(schedule=Schedule("AB", 1, "alternate"))
+
+
+@pytest.mark.parametrize("framework", languages("reconciliation"))
+def test_with_a_lookup_the_listing_says_to_refuse_a_new_checkout(framework):
+    """After a lost reply, nothing in the code connects a new order to the first one's charge."""
+    code = render("reconciliation", framework, "mysql", "checkout")
+    assert "refuse the same customer's new checkout" in prose(code.excerpt)
 
 
 def test_two_charges_from_our_server_are_prevented_instead_of_refunded():
