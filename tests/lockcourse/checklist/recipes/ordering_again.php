@@ -58,6 +58,26 @@ function wait(int $minutes): void
     same(0, Artisan::call('schedule:run'));
 }
 
+if (defined('CANCELS')) {
+    // The customer is refused, looks at the first order, and goes back to the second.
+    story('lost reply');
+    pay($first = order());
+    wait(5);
+    expectRefusal($second = order(), $first);
+    $service->markSeen($first);
+    same(404, status('POST', "/api/orders/$second->id/pay", ['card_token' => 'tok_1']));
+    same(['paid', 2], [pay(order()), count($charges)]);
+
+    // An order whose own payment may still succeed is not cancelled.
+    story('3-D Secure', 'lost reply');
+    pay($first = order());
+    wait(65);
+    pay(order());
+    same('We are confirming your payment.', pay($first));
+
+    return;
+}
+
 // The customer retries, and orders again at once.
 story('lost request');
 pay($first = order());
@@ -121,6 +141,13 @@ pay($first = order());
 wait(5);
 $service->pay($first, 'tok_1', null);
 expectRefusal(order(), $first);
+
+// The shop cancels an order that the customer never saw paid.
+story('lost reply');
+pay($first = order());
+wait(5);
+$service->markSeen($first);
+same('paid', pay(order()));
 
 // The refusals end after three days, even if nobody checks the first payment.
 story('lost request');

@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.pull_requests import pull_requests
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
@@ -13,6 +15,7 @@ from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
 from tests.lockcourse.checklist.patterns.harness.worker import Worker
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each
 from tests.lockcourse.checklist.recipes.test_checkouts import shown_code, view_of
+from tests.lockcourse.checklist.test_comments import prose
 from tests.tiers import repeat_unless
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
@@ -122,6 +125,23 @@ def after_a_retry_has_shown_the_success(shop: Shop) -> None:
     assert [shop.pay(1), shop.order()] == ["paid", "paid"]
 
 
+def and_goes_back_to_the_refused_order(shop: Shop) -> None:
+    shop.order("lost reply")
+    shop.wait(5 * MINUTE)
+    assert shop.order() == "ordered_before"
+    shop.worker.lab.sql("UPDATE orders SET status = 'cancelled' WHERE id = 2")
+    shop.call("mark_seen", shop.call("unseen_order", "ana", 50))
+    assert [shop.pay(2), len(shop.charges)] == ["not_charged", 1]
+
+
+def after_the_shop_has_cancelled(shop: Shop) -> None:
+    shop.order("lost reply")
+    shop.wait(5 * MINUTE)
+    shop.worker.lab.sql("UPDATE orders SET status = 'cancelled'")
+    shop.call("mark_seen", 1)
+    assert shop.order() == "paid"
+
+
 def after_three_days(shop: Shop) -> None:
     shop.order("lost request")
     shop.wait(5 * MINUTE)
@@ -138,6 +158,8 @@ STORIES = [
     before_a_delayed_request_arrives,
     as_another_purchase,
     after_a_retry_has_shown_the_success,
+    and_goes_back_to_the_refused_order,
+    after_the_shop_has_cancelled,
     after_three_days,
 ]
 
@@ -154,6 +176,13 @@ def test_with_a_key_only_a_repeat_of_an_unseen_order_is_refused(
     with open_lab("idempotency_key", "charge", framework, database) as lab:
         for story in STORIES:
             lab.run(lambda worker, story=story: story(Shop(worker)))
+
+
+@pytest.mark.parametrize("framework", LANGUAGES)
+def test_the_listing_says_what_to_do_with_a_refused_or_cancelled_order(framework: str) -> None:
+    code = render("idempotency_key", framework, "mysql", "charge")
+    assert "you must cancel this order" in prose(code.excerpt)
+    assert "after you cancel, refund or delete" in prose(code.source)
 
 
 @pytest.mark.repeat
@@ -189,6 +218,32 @@ def test_the_pull_request_refuses_only_a_repeat_of_an_unseen_order(
 ) -> None:
     stories = Path(__file__).with_name("ordering_again.php")
     Application(tmp_path, "charged-twice").run(f"require '{stories}';", database)
+
+
+@pytest.mark.slow
+@on_each()
+def test_back_does_not_charge_an_order_that_the_pull_request_refused(
+    tmp_path: Path, database: str
+) -> None:
+    """Follows the comment with soft deletes, which the route's binding then refuses."""
+    application = Application(tmp_path, "charged-twice")
+    comment = "// You must cancel $order here"
+    application.replace("app/Services/PaymentService.php", comment, f"$order->delete(); {comment}")
+    soft_deletes = r"use \Illuminate\Database\Eloquent\SoftDeletes;"
+    application.replace("app/Models/Order.php", "Model\n{", f"Model {{ {soft_deletes}")
+    migration = "database/migrations/2025_01_02_000000_create_shop_tables.php"
+    application.replace(migration, "$orders->id();", "$orders->id(); $orders->softDeletes();")
+    stories = Path(__file__).with_name("ordering_again.php")
+    application.run(f"const CANCELS = true; require '{stories}';", database)
+
+
+def test_the_pull_request_says_when_to_cancel_an_order_and_to_mark_it_as_seen() -> None:
+    change = pull_requests()["charged-twice"]
+    assert "after you cancel, refund or delete" in prose(change.diff)
+    view = view_of("charged_twice", "laravel", provider="key", identity="yes")
+    [step] = [step for step in view["lead"]["steps"] if "markSeen()" in step]
+    assert "order's page" in step and "cancel" in step
+    assert any(step.startswith("Cancel an order that is refused") for step in view["lead"]["steps"])
 
 
 class ProviderWithLookup:
