@@ -226,17 +226,14 @@ def test_an_early_deadline_does_not_use_up_the_pause(php):
 
 @pytest.mark.sample(1)
 @pytest.mark.parametrize(
-    ("code", "fairness"),
+    ("code", "has_lock"),
     [
-        (
-            TIMED["a lease"].replace("WORK", SAFE),
-            "is not enough, because a pause can outlast lock.",
-        ),
-        (f'{SAFE} $redis->setex("cache", 60, 1);', "is enough, unless the code relies on a lease"),
+        (TIMED["a lease"].replace("WORK", SAFE), True),
+        (f'{SAFE} $redis->setex("cache", 60, 1);', False),
     ],
     ids=["lease", "cache"],
 )
-def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code, fairness):
+def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code, has_lock):
     def out_of_time(*_):
         raise OutOfTime
 
@@ -250,8 +247,8 @@ def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code
     assert headline.endswith(
         "without pauses, the invariant holds, but the search with pauses gave up."
     )
-    assert ("check=correct_lock" in advice[0]) == ("outlast lock" in fairness)
-    assert advice[-1].startswith(f"Fair check: pauses=0 {fairness}")
+    assert any("check=correct_lock" in line for line in advice) == has_lock
+    assert "pauses=0" not in str(result)  # It would pass a lock that the checker did not recognize.
     assert messages[-1].startswith("No mistake found so far. Still to check: schedules with pauses")
 
 
