@@ -47,6 +47,7 @@ The comparison may rename these two together, but the quantity must match exactl
 
 from __future__ import annotations
 
+import sys
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator
 
@@ -144,7 +145,8 @@ class References:
         parts = [split(text or "") for _, text in cells]
         name = record.name if record.location[0] in self._initial and record.table else ""
         family = record.namespace, name or parts[0].template
-        templates = "\0".join(part.template for part in parts)
+        # Otherwise, looking up each number of a page would compare the whole page again.
+        templates = sys.intern("\0".join(part.template for part in parts))
         for cell, ((column, _), part) in enumerate(zip(cells, parts, strict=True)):
             for index, atom in enumerate(part.atoms):
                 if atom.kind == NUMBER:
