@@ -1,4 +1,6 @@
-"""What only a real Jupyter kernel shows: interrupts and notebook I/O in workers."""
+"""What only a real Jupyter kernel shows: interrupts, tracebacks and notebook I/O in workers."""
+
+import re
 
 import nbformat
 import pytest
@@ -33,6 +35,7 @@ CELLS = {
     "input": f"{ALLOW_INPUT}\ngrade(lambda me: input())",
     "pdb": f"{ALLOW_INPUT}\nimport pdb\ngrade(lambda me: pdb.set_trace())",
     "after pdb": "import sys\nsys.gettrace(), grade(count).solved",
+    "typo": "def sell():\n    return oops\n\nsell()",
 }
 
 
@@ -64,3 +67,10 @@ def test_an_interrupt_ends_the_cell_with_one_line(outputs, cell):
 def test_notebook_io_in_a_worker_is_explained(outputs, cell):
     assert "Use print() instead" in text(outputs[cell])
     assert text(outputs["after pdb"]) == "(None, True)"
+
+
+def test_a_traceback_shows_the_code_without_escaped_colors(outputs):
+    (error,) = outputs["typo"]
+    shown = re.sub(r"\x1b\[[\d;]*m", "", "\n".join(error.traceback))
+    assert "def sell():" in shown
+    assert "^[" not in shown
