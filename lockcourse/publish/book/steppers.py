@@ -9,7 +9,7 @@ from lockcourse.publish.book.widgets import Place, Widget
 from lockcourse.publish.site import embedding
 from lockcourse.publish.site.graph import STATES_MAX, Export, Graph
 from lockcourse.publish.site.php import php_fields
-from lockcourse.workbook.files import chapter_number
+from lockcourse.workbook.files import ONE_HOUR, chapter_number
 from locklab.drawing.stepper.challenge import Challenge
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError
@@ -100,7 +100,8 @@ class ChapterStepper:
 
     @property
     def _title(self) -> str:
-        return f"Stepper for chapter {chapter_number(Path(self._place.chapter))}"
+        number = chapter_number(Path(self._place.chapter))
+        return "Stepper for the hour" if number == ONE_HOUR else f"Stepper for chapter {number}"
 
     def _page(self, anchor: str) -> str:
         chapter = escape(self._place.chapter)

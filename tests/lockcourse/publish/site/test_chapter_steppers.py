@@ -47,6 +47,14 @@ def test_the_page_of_a_stepper_hides_nothing_and_records_no_progress():
     assert [page[name] for name in fields] == [[""], [], ""]
 
 
+@pytest.mark.parametrize(
+    ("chapter", "name"), [("05b-avoid-the-traps", "chapter 05b"), ("one-hour", "the hour")]
+)
+def test_the_page_of_a_stepper_names_its_chapter(chapter, name):
+    widget = be_the_scheduler(Place(chapter, "c"), buy, **CHECKOUT)
+    assert f">Stepper for {name}</h1>" in widget.files[f"steppers/{chapter}-c.html"]
+
+
 def test_an_impossible_schedule_fails_the_build():
     with pytest.raises(LabkitError, match="cell c of 07 cannot start with its schedule. Step 3"):
         be_the_scheduler(Place("07", "c"), buy, "A A A", **CHECKOUT)
