@@ -15,6 +15,7 @@ from locklab.command import laravel
 from locklab.command.explore_options import Options
 from locklab.command.replay_line import command_line
 from locklab.engine.model.errors import LabkitError
+from locklab.programs.web.application import parse_application
 from tests.project.source import ROOT
 
 pytestmark = pytest.mark.needs("current-php", "mariadb", "virtual-time")
@@ -51,6 +52,8 @@ namespace {
     Route::post('/frontend', $who)->middleware([$frontend, 'api', "$auth:sanctum"]);
     Route::post('/passport', $who)->middleware(['api', "$auth:api"]);
     Route::post('/lock', fn () => Cache::lock('a', 5)->get(fn () => DB::select('SELECT 1')));
+    Route::post('/debug', fn () => 'debug: ' . json_encode(config('app.debug')))
+        ->middleware('web');
     Route::post('/broken', fn () => throw new Exception('No doctor is in.'));
     Route::post('/count', fn () => DB::table('users')->increment('credit', Cache::increment('n')));
 }
@@ -135,6 +138,16 @@ def test_sessions_in_a_cookie_are_refused(shop, monkeypatch):
     monkeypatch.setenv("SESSION_DRIVER", "cookie")
     with pytest.raises(LabkitError, match="SESSION_DRIVER is cookie"):
         chosen()
+
+
+def test_error_pages_are_those_of_production_unless_debugging_is_requested(shop, monkeypatch):
+    (shop / ".env").write_text("APP_DEBUG=true\n", "utf-8")
+    edit(shop / "config/app.php", "return [", "return ['debug' => env('APP_DEBUG'),")
+    assert "debug: false" in explore("POST /debug", "--as=1", "--dry-run")[1]
+    monkeypatch.setenv("APP_DEBUG", "true")
+    assert parse_application("public").environment["APP_DEBUG"] == "true"
+    (shop / "artisan").unlink()
+    assert "APP_DEBUG" not in parse_application("public").environment
 
 
 def test_a_replay_keeps_the_settings_that_were_typed_before_the_command(monkeypatch):
