@@ -258,6 +258,20 @@ def test_middleware_is_blamed_only_for_what_it_writes_on_its_own(order, lines, i
         assert (result.verdict, result.unmatched_patterns) == ("holds within bounds", ())
 
 
+def test_the_excerpt_of_a_differing_read_shows_no_part_of_a_secret():
+    secret = "$2y$12$" + "Qx7Lm2Zp9Rt4Vb6Nc8Kd3Hf5Jg1Ws0Ya2Ue4Io6Pl8MtVjZNlmqJQ"
+
+    def spend(me):
+        user = me.redis.get("user")
+        me.redis.set("user", f"{user[:-1]}{int(user[-1]) - 1}")
+
+    def setup(lab):
+        lab.redis.set("user", f"{'Mia ' * 30}{secret} 5")
+
+    found = diagnose(replay(spend, "A B A B", setup=setup, check=serializable))
+    assert "would return" in str(found.divergence) and secret[-8:] not in str(found.divergence)
+
+
 def test_without_an_anomaly_the_report_opens_with_the_differing_read():
     def publish(me):
         me.redis.set("x", 1)
