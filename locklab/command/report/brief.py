@@ -41,6 +41,7 @@ def as_brief_text(report: Report, failure: Failure, style: Style, is_final: bool
     head += (style.labelled(style.fit(line)) for line in details)
     tail = [style.labelled(style.fill(line)) for line in failure.remedies] if is_final else []
     if is_final:
+        tail += (style.labelled(style.fill(line)) for line in failure.diagnosis.alternative)
         if failure.other_mistake:
             tail += style.labelled(style.fill(failure.lock_caption)), failure.lock_command
         tail += style.labelled("Replay it (add --trace to see every step):"), failure.trace.call

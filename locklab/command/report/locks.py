@@ -54,7 +54,7 @@ class Misuse(NamedTuple):
         offer: the sentence on accepting the risk instead, if that is possible.
         expired_ttl_ms: the TTL of the lease that the worker had lost, or 0.
         is_separate: whether another search found it, and it is not the cause of this failure.
-        in_database: whether the lock is one of the `sql_locks`.
+        can_expire: False for one of the `sql_locks` that stores no deadline.
     """
 
     problem: str
@@ -66,7 +66,7 @@ class Misuse(NamedTuple):
     offer: str = ""
     expired_ttl_ms: int = 0
     is_separate: bool = False
-    in_database: bool = False
+    can_expire: bool = True
 
     @classmethod
     def of(cls, flaw: Flaw, key: str, problem: str, steps: Set[int] = frozenset()) -> Misuse:
@@ -300,8 +300,9 @@ def misuses(trace: Trace, racing: list[Operation], damage: list[Operation]) -> I
     if not any(_stored_takeovers(trace, accesses)):
         locks = sql_locks(trace, accesses)
         for each in _misuses_of(locks, trace, racing, damage):
-            spans = ({lock.start, lock.end or lock.start} for lock in locks if lock.key == each.key)
-            yield each._replace(steps=set(each.steps).union(*spans), in_database=True)
+            own = [lock for lock in locks if lock.key == each.key]
+            steps = set(each.steps).union(*({lock.start, lock.end or lock.start} for lock in own))
+            yield each._replace(steps=steps, can_expire=any(lock.has_deadline for lock in own))
 
 
 def _misuses_of(

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from locklab.command.report.races import (
     Operation,
@@ -25,6 +25,7 @@ from locklab.engine.invariants.serial.outcome.conflicts import (
     is_refusal,
 )
 from locklab.engine.model.exchanges import Exchange, exchanges
+from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace
 from locklab.stores.transactions import in_transaction_after
 
@@ -38,6 +39,7 @@ class SqlLock(LeaseSpan):
     """It has no TTL. For a row, `key` is only a label, which other rows may share."""
 
     is_row: bool = False
+    has_deadline: bool = False  # as in Laravel's `cache_locks`, so that it expires all the same
 
 
 def sql_locks(trace: Trace, accesses: list[Operation]) -> list[SqlLock]:
@@ -94,8 +96,17 @@ def _claimed_rows(commands: list[Exchange], accesses: list[Operation]) -> Iterat
             is_own = later.worker == claim.worker and later.sent.number > claim.visible_at
             if is_own and (name := _given_back(claim, later, commands)):
                 end = commits.get(later.sent.number, later.sent.number)
-                yield _held(claim.worker, name, claim.step, end, is_row=True)
+                lock = _held(claim.worker, name, claim.step, end, is_row=True)
+                yield replace(lock, has_deadline=_has_deadline(claim))
                 break
+
+
+def _has_deadline(claim: Operation) -> bool:
+    """Whether a claim stores a time in the future. A date that the row already had is data."""
+    *old, new = claim.rows
+    stored = (value for column, value in new.items() if not old or old[0].get(column) != value)
+    times = find_timestamps(", ".join(stored).upper())
+    return any(each.ms > claim.exchange.sent.at_ms for each in times)
 
 
 def _given_back(claim: Operation, later: Exchange, commands: list[Exchange]) -> str | None:

@@ -32,8 +32,8 @@ _REDIRECTS, _REDIRECTS_WITH_BODY = (301, 302, 303, 307, 308), (307, 308)
 _MISSING_TOKEN_STATUSES = 400, 403, 419, 422  # Laravel answers 419, and Rails 422
 _SHARED_FILE_MESSAGE = (
     "Workers {names} share a session that is stored in a file, and concurrent access to files is "
-    "not simulated. Give each worker its own session, or store sessions in Redis or the database "
-    "(in Laravel, set SESSION_DRIVER=database or SESSION_DRIVER=redis)."
+    "not simulated. Store sessions in Redis or the database (in Laravel, set "
+    "SESSION_DRIVER=database or SESSION_DRIVER=redis), or give each worker its own session."
 )
 
 

@@ -13,6 +13,8 @@ from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.races import operations
 from locklab.command.report.removals import failed_removal
 from locklab.command.report.sql_locks import sql_locks
+from locklab.command.report.terminal import Style
+from locklab.command.result import render_replay
 from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.model.exchanges import exchanges
 from locklab.engine.model.response import Response
@@ -271,6 +273,28 @@ def test_a_read_before_a_lock_in_the_database(database, lock, name):
     assert found.misuse.fix.startswith("Read and check again")
     assert not found.advice.pattern
     assert passes(partial(pay, lock=lock, checks_again=True), setup, pauses=0)
+
+
+@pytest.mark.parametrize(
+    ("claim", "can_expire"),
+    [
+        ("INSERT INTO options VALUES ('pay', '1767225610') ON CONFLICT DO NOTHING", True),
+        ("INSERT INTO options VALUES ('pay', '1767225600') ON CONFLICT DO NOTHING", False),
+        (FLAG[0], False),
+    ],
+    ids=["a deadline", "the current time", "a date that the row already had"],
+)
+def test_the_fix_for_a_lock_that_can_expire_leads_on_to_a_design(claim, can_expire):
+    def setup(lab):
+        shop(lab)
+        lab.shared.db.execute("UPDATE orders SET n = 1767229200")
+
+    worker = partial(pay, lock=(claim, FLAG[1] if claim == FLAG[0] else ROW[1]))
+    trace = replay(worker, "A B B B B B A A A A", setup=setup, check=serializable_outcome)
+    report = " ".join(render_replay(trace).text(Style()).split())
+    assert "Fix: Read and check again" in report
+    alternative = "use this pattern. Preconditions and code: locklab decide conditional_update"
+    assert (alternative in report) is can_expire
 
 
 @pytest.mark.parametrize(

@@ -200,4 +200,19 @@ def test_a_race_for_a_throttle_does_not_hide_the_session():
         return Response(200)
 
     found = diagnose(replay(worker, "A B" + " A B" * 4, check=serializable_outcome))
-    assert '"session:1"' in found.explanation and found.advice is Advice.SESSION_LOCK
+    assert '"session:1"' in found.explanation and found.advice is Advice.FLAG_IN_SESSION
+
+
+@pytest.mark.parametrize(
+    ("damaged", "advice"), [("claims", Advice.FLAG_IN_SESSION), ("a page", Advice.SESSION_LOCK)]
+)
+def test_a_session_lock_is_advised_only_if_no_other_data_is_damaged(damaged, advice):
+    def worker(me):
+        if not me.redis.get("session:1"):
+            me.event("enter")
+            me.redis.set("session:1", "claimed", ex=60)
+            me.redis.rpush("claims", "R-17")
+        return Response(200)
+
+    found = diagnose(replay(worker, "A B A B A B", check=lambda lab: f"{damaged} is wrong"))
+    assert (found.anomaly, found.advice) == ("check-then-act", advice)
