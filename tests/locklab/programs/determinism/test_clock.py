@@ -198,6 +198,8 @@ def compute():
         ("compute()", 0),
         ("compute(); incr(); compute()", 1_000),
         ("time.sleep(0.1)", 100_001_000),
+        ("import threading; threading.Event().wait(0.1)", 100_001_000),
+        ("import threading; (t := threading.Timer(2, incr)).start(); t.join()", 2_000_002_000),
         ("while time.time_ns() == start: pass", 1_000),  # as in PHP's uniqid()
     ],
 )
@@ -212,6 +214,26 @@ from concurrent.futures import ThreadPoolExecutor, wait
 store(len(wait([ThreadPoolExecutor().submit(lambda: [compute() for _ in range(9)])], 30).done))
 """
     assert stored_values(code) == {1}
+
+
+def test_a_timed_wait_leaves_time_alone_while_another_thread_waits_for_input():
+    code = """
+import threading
+(reader, writer), done = os.pipe(), threading.Event()
+threading.Thread(target=lambda: (os.read(reader, 1), done.set())).start()
+if not os.fork(): [compute() for _ in range(30)], os.write(writer, b"x"), os._exit(0)
+store(done.wait(30)), os.wait()
+"""
+    assert stored_values(code) == {1}
+
+
+def test_a_timed_wait_for_a_thread_that_sleeps_is_refused():
+    code = """
+from concurrent.futures import ThreadPoolExecutor
+ThreadPoolExecutor().submit(time.sleep, 5).result(timeout=1)
+"""
+    with pytest.raises(NotModelled, match="sleeps in two threads"):
+        replay(process(python_program.command(f"import time{code}")), "A", workers="A")
 
 
 def test_a_wait_for_a_semaphore_with_no_time_left_ends_at_once():
