@@ -104,6 +104,13 @@ class Response:
         extract = self.extract or shortened(_tidy(saved.flash), _MAX_EXTRACT)
         return replace(self, extract=extract, parts=parts, saved_session=saved)
 
+    def with_exception(self, message: str) -> Response:
+        """Add what the application has logged as the reason for a failure, and quote that."""
+        message = _tidy(message)
+        return replace(
+            self, body=f"{self.body} {message}", extract=shortened(message, _MAX_EXTRACT)
+        )
+
     def __repr__(self) -> str:
         return f"HTTP {self.quoted()}"
 

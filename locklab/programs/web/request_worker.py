@@ -44,7 +44,11 @@ _LOG_LINES = 8
 #: If a shutdown function fails, PHP runs no other that could report it, and only logs this line.
 _FATAL_ERROR = re.compile(r"\[[^]]*\] PHP (?:Fatal|Parse) error: +(.*?)(?: in /.*)?")
 #: Laravel and Symfony catch an exception, and log it to a file in Monolog's format.
-_LOGGED_ERROR = re.compile(r'\[[^]]*\] \w+\.(?:ERROR|CRITICAL): (.{1,300}?)(?: \{".*|$)')
+#: If it has no message, like Laravel's LockTimeoutException, its class is taken from the context.
+_LOGGED_ERROR = re.compile(
+    r"\[[^]]*\] \w+\.(?:ERROR|CRITICAL): (?: \{.*?\[object\] \((?:\w+\\+)*)?"
+    r'(.{1,300}?)(?:\(code: | \{".*|$)'
+)
 #: Printed by `router.php`.
 _UNSHARED_LOCK = "A cache lock is in files or memory."
 _SHARE_THE_LOCK = (
@@ -138,6 +142,8 @@ class RequestWorker(ExternalWorker):
             log = (cause, ELLIPSIS, *log)
         text = "\n".join(log) if action.result.status >= 500 else ""
         response = replace(action.result, output=self._output_mode, log=text)
+        if logged and response.is_failure:  # Without a debug page, all exceptions look the same.
+            response = response.with_exception(logged[-1])
         session = next((each for each in self._middleware.watched if each.worker == me.name), None)
         return with_flash(response, session, steps) if session else response
 

@@ -54,6 +54,11 @@ namespace {
     Route::post('/lock', fn () => Cache::lock('a', 5)->get(fn () => DB::select('SELECT 1')));
     Route::post('/debug', fn () => 'debug: ' . json_encode(config('app.debug')))
         ->middleware('web');
+    Route::post('/join', function () {
+        throw_if(DB::table('users')->where('id', 7)->exists(), new Exception('Already joined.'));
+        DB::table('users')->insert(['id' => 7, 'email' => 'cy@example.test', 'password' => '']);
+    });
+    Route::post('/busy', fn () => throw new Illuminate\Contracts\Cache\LockTimeoutException);
     Route::post('/broken', fn () => throw new Exception('No doctor is in.'));
     Route::post('/count', fn () => DB::table('users')->increment('credit', Cache::increment('n')));
 }
@@ -150,6 +155,11 @@ def test_error_pages_are_those_of_production_unless_debugging_is_requested(shop,
     assert "APP_DEBUG" not in parse_application("public").environment
 
 
+def test_a_crash_is_told_from_another_exception_with_the_same_error_page(shop):
+    exit_code, report = explore("POST /join x=1")
+    assert exit_code == 1 and "duplicate key" in report and "Already joined." in report, report
+
+
 def test_a_replay_keeps_the_settings_that_were_typed_before_the_command(monkeypatch):
     assert not command_line().startswith("env ")
     monkeypatch.setenv("CACHE_STORE", "redis")
@@ -225,6 +235,7 @@ def test_each_route_gets_the_login_that_its_guard_accepts(shop):
         ([REDEEM, "--as=1"], {"SESSION_DRIVER": "file"}, "stored in a file.*SESSION_DRIVER"),
         (["POST /api/customers"], {}, "got 422 .* date is 2026-01-01, and --start"),
         (["POST /broken"], {}, "got 500 .* last lines: No doctor is in. "),
+        (["POST /busy"], {}, 'got 500 ."LockTimeoutException".'),
         (["POST /lock"], {"CACHE_STORE": "file"}, "uses a lock in .* CACHE_STORE=redis"),
         (["POST /lock"], {"CACHE_STORE": "array"}, "uses a lock in .* CACHE_STORE=redis"),
     ],
