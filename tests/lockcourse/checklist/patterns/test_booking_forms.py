@@ -108,11 +108,11 @@ def test_a_token_books_once(pattern: str, variant: str, framework: str, database
 
 #: Controllers that get the room or its type as an object, as on `/rooms/{room}/bookings`.
 LARAVEL_CONTROLLER = r"""<?php function formToken($name) {
-    $room = $type = (new \App\Models\Room)->forceFill(['id' => 1, 'name' => $name]);
+    $bound = (new \App\Models\Room)->forceFill(['id' => $roomId = $typeId = 1, 'name' => $name]);
     $request = \Illuminate\Http\Request::create('/?form_id=form&from=10&until=12');
     $route = (new \Illuminate\Routing\Route('GET', '/', fn () => null))->bind($request);
-    $route->setParameter('room', $room);
-    $route->setParameter('type', $type);
+    $route->setParameter('room', $bound);
+    $route->setParameter('type', $bound);
     $request->setRouteResolver(fn () => $route);
     return %s;
 }"""
