@@ -279,7 +279,7 @@ same(true, thrown($unknown->order->delete(...)) instanceof Illuminate\Database\Q
 @on_each()
 def test_the_pull_request_keeps_a_cancelled_payment_for_a_person(tmp_path, database):
     view = view_of("charged_twice", "laravel", provider="key", identity="yes")
-    assert says(view, "exclude those in `payableOrder()`")
+    assert says(view, "exclude them in `payableOrder()`")
     application = Application(tmp_path, "charged-twice")
     condition = "whereNull('paid_at')", "whereNull(['paid_at', 'cancelled_at'])"
     application.replace("app/Services/PaymentService.php", *condition)
