@@ -27,7 +27,12 @@ _ABSENCES = {
     Reason.STUB_UNUSED,
     Reason.DATABASE_UNUSED,
 }
-_FAILURES = {Reason.WORKER_ALWAYS_FAILS, Reason.SECTION_ALWAYS_FAILS, Reason.WORKERS_FAIL_ALONE}
+_FAILURES = {
+    Reason.WORKER_ALWAYS_FAILS,
+    Reason.SECTION_ALWAYS_FAILS,
+    Reason.WORKERS_FAIL_ALONE,
+    Reason.CHILD_PROCESS_FAILS,
+}
 #: The doubts that merely follow from another one.
 _CONSEQUENCES = {
     **dict.fromkeys(_FAILURES, _ABSENCES),
@@ -42,6 +47,7 @@ _OBSTACLES = _FAILURES | {
     Reason.SIMULATION_ERROR,
     Reason.COMMAND_REJECTED,
     Reason.UNSIMULATED_RESOURCE,
+    Reason.SECOND_DATABASE,
     Reason.NO_LOCK,
     Reason.KEY_PER_WORKER,
 }
