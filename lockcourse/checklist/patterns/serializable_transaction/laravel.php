@@ -61,6 +61,8 @@ function runSerializable(callable $work): mixed
         } catch (WorkDeclined) {
             return false;
         } catch (\PDOException $error) {
+            // Before Laravel 13.39, the hooks of a failed COMMIT would run at the next commit.
+            app('db.transactions')->rollback(DB::getName(), 0);
             // An afterCommit() hook can fail too, and then the work must not run again.
             if ($outcome->committed || $attempt >= TRANSACTION_ATTEMPTS || !isConflict($error)) {
                 throw $error;

@@ -156,7 +156,6 @@ class Resize
 function queueAfterCommit(): void
 {
     $app = \\Illuminate\\Container\\Container::getInstance();
-    $app['db.transactions'] = (fn () => $this->transactionsManager)->call(DB::connection());
     $queue = new \\Illuminate\\Queue\\RedisQueue($app['redis']);
     $queue->setContainer($app);
     $queue->push((new Resize())->afterCommit());

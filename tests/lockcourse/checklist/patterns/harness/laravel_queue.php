@@ -14,7 +14,6 @@ $app->instance(Contracts\Container\Container::class, $app);
 $app->instance(\Illuminate\Container\Container::class, $app);
 $app->alias('events', Contracts\Events\Dispatcher::class);
 $app->alias('queue', Contracts\Queue\Factory::class);
-$app->instance('db.transactions', (fn () => $this->transactionsManager)->call(DB::connection()));
 (fn () => $this->config['transaction_mode'] = 'IMMEDIATE')->call(DB::connection()); // For SQLite.
 (new BusServiceProvider($app))->register();
 (new QueueServiceProvider($app))->register();
