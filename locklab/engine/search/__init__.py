@@ -16,6 +16,7 @@ prefetching         runs a new process ahead, so that it need not be started aga
 footprints          the tables and keys that commands read and write
 context_bounding    tries the schedules with few context switches first
 stalled_holders     tries the schedules in which a holder stalls until its lease has expired
+whole_waits         tries those in which a holder stalls until a waiter has timed out
 constant_reads      partial-order reduction for reads of data that no worker writes
 deadline_discovery  finds deadlines that only worker code knows, so that time can pass them
 sql_deadlines       finds those in a Python worker's SQL
