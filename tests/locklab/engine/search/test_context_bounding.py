@@ -74,6 +74,10 @@ def test_two_preemptions_are_repeated_only_if_they_can_include_a_pause():
     assert count_steps(ttl=1, needs_pause=True) == (1722, Coverage(2, 2))
 
 
+def test_the_coverage_claims_only_the_pauses_at_a_switch():
+    assert "(up to 2 with a pause at such a switch, no pauses elsewhere," in str(Coverage(2, 2))
+
+
 def test_after_a_change_of_bounds_monitors_see_only_the_passage_of_time_again():
     seen = []
     monitor = SimpleNamespace(start=0, observe=lambda _, step: (seen.append(str(step.move)), None))
