@@ -38,7 +38,10 @@ PACKAGE_IMPORTS = {
 #: Entry points may import any subpackage of locklab, and are not listed in its import table.
 ENTRY_POINTS = {"__init__", "__main__"}
 #: The engine's packages, lowest first.
-ENGINE_LAYERS = ["model", "redis", "runtime", "reduction", "search", "invariants", "soundness"]
+ENGINE_LAYERS = [
+    *("model", "redis", "runtime", "reduction", "search"),
+    *("invariants", "isolation", "soundness"),
+]
 #: The table in locklab's docstring, whose lines look like `stores -> sql engine`.
 TABLE = {
     subpackage: set(allowed.split())

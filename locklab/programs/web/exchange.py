@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 import h11
 
+from locklab.engine.isolation.endpoints import Endpoint
 from locklab.engine.model.response import Response
-from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.web.syntax import HOST, Request
 
 _MAX_BODY_MIB = 16

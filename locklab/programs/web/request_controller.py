@@ -20,6 +20,7 @@ from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from locklab.engine.isolation.endpoints import Endpoint
 from locklab.engine.model import shapes
 from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended, Pending, Reply, Waiting
 from locklab.engine.model.errors import LabkitError, NotModelled, WorkerStuckInPython
@@ -31,7 +32,6 @@ from locklab.programs.child_process import PortTaken
 from locklab.programs.controller import Controller
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
-from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.proxies.sql_proxy import SqlProxy
 from locklab.programs.web.exchange import Exchange, InvalidResponse, RawResponse
 from locklab.programs.web.private_state import PrivateState

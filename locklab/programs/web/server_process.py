@@ -17,12 +17,12 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from locklab.engine.isolation.endpoints import Endpoint
 from locklab.engine.model.formatting import strip_terminal_codes
 from locklab.engine.model.log import SERVER_OUTPUT
 from locklab.programs.child_process import ChildProcess
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
-from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.isolation.own_listeners import tcp_listeners
 from locklab.programs.php.uncaught import watching_exceptions
 from locklab.programs.printed_output import log_lines

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 from locklab.engine.invariants.name_guesses import NEW_SESSION_FILE, SESSION_FILE
-from locklab.programs.isolation.own_files import OWN_FILES
+from locklab.engine.isolation.own_files import OWN_FILES
 from locklab.programs.isolation.shared_files import FileLedger, Run
 
 _MIN_SESSION_ID_LENGTH = 20

@@ -6,9 +6,9 @@ from unittest.mock import Mock
 import pytest
 
 from locklab import correct_lock, explore, process, serializable_outcome
+from locklab.engine.isolation.own_files import OWN_FILES
 from locklab.engine.model.verdict import Verdict
 from locklab.programs.controller import Controller
-from locklab.programs.isolation.own_files import OWN_FILES
 from locklab.programs.reply_tree import ReplyTree
 from locklab.stores import postgres
 

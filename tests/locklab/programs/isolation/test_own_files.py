@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 
 from locklab import explore, process
-from locklab.programs.isolation import own_files, seccomp
-from locklab.programs.isolation.own_files import OWN_FILES
+from locklab.engine.isolation import own_files
+from locklab.engine.isolation.own_files import OWN_FILES
+from locklab.programs.isolation import seccomp
 from tests.locklab.programs.python_program import command, search
 
 pytestmark = [

@@ -16,8 +16,8 @@ import pytest
 from locklab import LabkitError, assert_holds, process, request
 from locklab.__main__ import main
 from locklab.command import php as php_cells
+from locklab.engine.isolation.endpoints import Endpoint
 from locklab.programs.isolation import file_calls, sandbox, seccomp
-from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.isolation.policy import Policy
 from tests.locklab.programs.isolation.test_sandbox import (
     HOLDS,

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from locklab import LabkitError, explore, process
+from locklab.engine.isolation.endpoints import Endpoint, parse_endpoints
 from locklab.programs.isolation import seccomp
-from locklab.programs.isolation.endpoints import Endpoint, parse_endpoints
 from locklab.programs.isolation.policy import Policy
 from tests.locklab.programs.python_program import command, search
 

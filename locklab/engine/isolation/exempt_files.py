@@ -13,6 +13,12 @@ from pathlib import Path
 
 from locklab.engine.invariants.name_guesses import SESSION_FILE
 
+#: The bookkeeping of the checker, of libfaketime and of language runtimes.
+RUNTIME_FILE = re.compile(
+    r"^/dev/shm/(sem\.)?faketime_|^/dev/shm/sem\.\w{6}$|/\.ZendSem\.|/hsperfdata_|\.php\.bin$"
+    r"|/(__pycache__|go-build\d*|go/telemetry|node-compile-cache|bootsnap)(/|$)"
+    r"|/locklab-(loaded-files|stacks\.log)$"
+)
 _LOG = re.compile(r"[./_-]log([.-][\d._-]+|\.txt)?$")
 _IN_LOG_FOLDER = re.compile(r"/logs?/[^/]+$")
 _LOG_SUFFIXES = "", ".txt", ".out", ".err", ".json", ".jsonl"
