@@ -1,7 +1,7 @@
 """Recognize the logs, caches and lock files that a check may change although they are not its own.
 
 A wrong guess destroys a user's file, and a name such as `crash.log` can also be that of an upload.
-So deleting a log has no effect, and a program may only append to a text file in `logs/`.
+So a log, or a text file in `logs/`, may only grow.
 """
 
 from __future__ import annotations
@@ -25,9 +25,9 @@ _LOG_SUFFIXES = "", ".txt", ".out", ".err", ".json", ".jsonl"
 LOCK_FILE = re.compile(r"\.(lock|pid)$|^/dev/shm/sem\.")
 #: A file that is only locked holds at most its owner's ID. A larger one is like composer.lock.
 _MAX_LOCK_FILE_BYTES = 256
-#: Laravel's storage/framework is not one of them, because it also holds the maintenance mode.
+#: The rest of Laravel's storage/framework holds the maintenance mode and the application's cache.
 _CACHE_FOLDERS = (
-    *(f"storage/framework/{name}" for name in ("cache", "sessions", "testing", "views")),
+    *(f"storage/framework/{name}" for name in ("sessions", "testing", "views")),
     *("storage/debugbar", "bootstrap/cache", "var/cache", "symfony-cache", "tmp/cache"),
     *(".cache", ".npm"),
 )
@@ -50,12 +50,12 @@ class ExemptFiles:
         self._cache_folders = tuple(os.path.realpath(each) + os.sep for each in _CACHE_FOLDERS)
 
     def is_disposable(self, path: str) -> bool:
-        """Whether this is a cache, a session or a log."""
+        """Whether this is a cache or a session."""
         name = _in_project(path)
         is_cache = _IN_CACHE.search(name) or (path + os.sep).startswith(self._cache_folders)
         # Outside its usual folder, a session of Laravel looks just like an upload.
         is_session = SESSION_FILE.search(path) and Path(path).name.startswith("sess")
-        return bool(is_cache or is_session or is_log(path))
+        return bool(is_cache or is_session)
 
 
 def is_log(path: str) -> bool:

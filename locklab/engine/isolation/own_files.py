@@ -21,6 +21,7 @@ import platform
 import stat
 import struct
 import sys
+import tempfile
 import threading
 import time
 from collections import defaultdict
@@ -31,6 +32,7 @@ AT_FDCWD, AT_SYMLINK_NOFOLLOW, STATX_BTIME = -100, 0x100, 0x800
 SYS_STATX = {"x86_64": 332, "aarch64": 291}.get(platform.machine(), -1)
 _LIBC = ctypes.CDLL(None) if sys.platform == "linux" else None
 _STATX = struct.Struct("80xqI164x")  # stx_btime in struct statx
+PRIVATE_PREFIX = "locklab-private-"
 #: If a path has not appeared after this long, the call that should have created it has failed.
 _CREATION_TIMEOUT_S = 5
 
@@ -53,6 +55,7 @@ class OwnFiles:
         self._created: defaultdict[str, set[_File]] = defaultdict(set)
         self._removable: set[str] = set()
         self._versions: dict[_File, tuple[int, int]] = {}
+        self._folder: tempfile.TemporaryDirectory[str] | None = None
 
     @contextlib.contextmanager
     def removed_afterwards(self) -> Iterator[None]:
@@ -64,6 +67,14 @@ class OwnFiles:
             self._depth -= 1
             if not self._depth:
                 self._remove_all()
+
+    def private_folder(self) -> str:
+        """Return a folder that is empty at first, and lasts until the end of the check."""
+        with self._lock:
+            self._folder = self._folder or tempfile.TemporaryDirectory(
+                prefix=PRIVATE_PREFIX, ignore_cleanup_errors=True
+            )
+            return os.path.realpath(self._folder.name)
 
     def expect(self, path: str, *, keep: bool) -> None:
         """Call this just before a missing path is created. With `keep`, it is never removed."""
@@ -117,6 +128,9 @@ class OwnFiles:
                     self._remove(path)
             for record in self._expected, self._created, self._removable, self._versions:
                 record.clear()
+            if self._folder is not None:
+                self._folder.cleanup()
+                self._folder = None
 
     def _remove(self, path: str) -> None:
         folder, file, status = os.path.dirname(path), _identify(path), os.lstat(path)

@@ -13,6 +13,7 @@ from locklab.engine.isolation.exempt_files import (
     RUNTIME_FILE,
     ExemptFiles,
     is_lock_file,
+    is_log,
     may_be_log,
 )
 from locklab.engine.isolation.own_files import OWN_FILES
@@ -69,4 +70,5 @@ class UserFiles:
         """Whether a check may make this change to any file. It keeps a new file too."""
         path = change.target
         is_ignored = self.is_ignored(change.path) or self.is_ignored(path)
-        return is_ignored or self.exempt.is_disposable(path)
+        is_logging = change.operation in APPENDS and is_log(path)
+        return is_ignored or is_logging or self.exempt.is_disposable(path)

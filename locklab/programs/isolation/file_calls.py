@@ -11,6 +11,7 @@ from locklab.engine.isolation.changes import (
     opening,
     takes_effect,
 )
+from locklab.engine.isolation.exempt_files import may_be_log
 from locklab.programs.isolation.seccomp import AT_FDCWD, Notification
 from locklab.programs.php.php_settings import CACHE_NAME
 
@@ -36,6 +37,9 @@ def changes(call: Notification) -> list[Change]:
 
 def _decode(call: Notification) -> list[Change]:
     name, args = _as_at_call(call)
+    if name == "ftruncate":  # Any other file was judged when it was opened.
+        path = os.readlink(call.fd_path)
+        return [Change(Operation.WRITE, path)] if may_be_log(path) else []
     if name == "symlinkat":
         return [Change(Operation.WRITE, call.path(*args[1:3]), is_exclusive=True)]
     if name == "linkat":

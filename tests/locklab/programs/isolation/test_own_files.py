@@ -73,6 +73,7 @@ def test_an_existing_file_is_protected(code, verb):
         "open('config.php', 'w')",
         "open('composer.lock', 'w')",
         "os.remove('current')",
+        "os.system('rm -rf storage/framework/cache/data/*')",
         "os.remove('sessions/' + 'a' * 40)",
         "os.system('mkdir logs; ln -s ../config.php logs/app.log; echo > logs/app.log')",
     ],
@@ -80,6 +81,7 @@ def test_an_existing_file_is_protected(code, verb):
 def test_no_other_name_leads_to_a_users_file(code):
     for name in "data/orders.csv", "config.php", "composer.lock", f"sessions/{'a' * 40}":
         write(name, "the user's\n" * 30)
+    write("storage/framework/cache/data/7e/24/entry")
     os.symlink("data", "current")
     before = contents()
     assert BLOCKED in str(search(code))
@@ -89,8 +91,8 @@ def test_no_other_name_leads_to_a_users_file(code):
 @pytest.mark.parametrize(
     "name",
     [
-        *("storage/logs/app.log", "storage/framework/views/a.php", "var/share/dev/pools/app/a"),
-        *("cache/a.djcache", "symfony-cache/a", ".npm/a", "seed.log", "a.pdf"),
+        *("storage/framework/views/a.php", "var/share/dev/pools/app/a"),
+        *("cache/a.djcache", "symfony-cache/a", ".npm/a", "a.pdf"),
     ],
 )
 def test_an_exempt_file_changes_and_is_kept(name):
@@ -176,10 +178,23 @@ def test_a_check_changes_its_own_files_and_then_removes_them(code):
     assert contents() == {"data": None, "data/orders.csv": "the user's"}
 
 
-def test_a_users_log_is_not_removed_under_another_name():
-    write("logs/app.log")
-    search("os.listdir('logs') and os.rename('logs/app.log', 'yesterday.txt')")
-    assert contents() == {"logs": None, "yesterday.txt": "the user's"}
+@pytest.mark.parametrize(
+    "code",
+    [
+        "open('clicks.log', 'w')",
+        "open('clicks.log', 'a+').truncate(0)",
+        "os.rename('clicks.log', 'clicks.log.1')",
+    ],
+)
+def test_an_existing_log_can_only_grow(code):
+    write("clicks.log")
+    assert f"clicks.log, {BLOCKED}" in str(search(code))
+    assert contents() == {"clicks.log": "the user's"}
+
+
+def test_a_new_log_is_kept_only_if_the_next_check_may_write_it_too():
+    run_twice("open('appended.log', 'a'); open('overwritten.log', 'w')")
+    assert contents() == {"appended.log": ""}
 
 
 def test_an_ignored_file_is_kept_if_it_arrives_in_a_renamed_folder():
