@@ -15,6 +15,7 @@ injected faults. Workers must be deterministic and communicate only through the 
     serial_repeat   show a repeated effect without an overlap, if it needs none
     doubt_traces    find the schedule in which each doubt arose
     blind_spots     find what a passing search could not see
+    second_run      find work that a double click or a second server repeats without a race
     conditions      make a pass undecided if only the user can judge it
     serial_summary  show what the workers do when they run one at a time
     report          the facts that a search found, and its verdict
@@ -25,6 +26,7 @@ injected faults. Workers must be deterministic and communicate only through the 
 Subpackages, from the highest layer to the lowest:
 
     soundness   reasons why a search without a counterexample is still undecided
+    isolation   which real servers and files a check may use
     invariants  the properties that are checked
     search      the state space and breadth-first traversal
     reduction   optional merging of equivalent worker states

@@ -17,17 +17,32 @@ from collections.abc import Callable, Container, Iterable, Iterator
 from decimal import Decimal
 
 from locklab.engine.invariants.effects import add_effects
-from locklab.engine.invariants.name_guesses import is_bookkeeping, is_session
+from locklab.engine.invariants.locks.leases import writes_if_absent
+from locklab.engine.invariants.name_guesses import (
+    is_bookkeeping,
+    is_lock_name,
+    is_session,
+    throttle_keys,
+)
 from locklab.engine.invariants.serial.comparison.records import Kind, Record, delta
 from locklab.engine.invariants.serial.comparison.variation import reseeded
 from locklab.engine.invariants.serial.net_changes import is_probe
+from locklab.engine.invariants.serial.outcome.conflicts import (
+    DUPLICATE_KEY,
+    Request,
+    failure_in,
+    is_refusal,
+)
+from locklab.engine.invariants.serial.outcome.history import is_within
 from locklab.engine.invariants.serial.serializability import RunsByOrder, SerialExecutions, SoloRun
 from locklab.engine.model import resp
+from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import differences
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.redaction import describe_ending, masked, names_secret, quoted
 from locklab.engine.model.response import response_in
 from locklab.engine.model.store import Key
+from locklab.engine.model.transitions import stored_names
 from locklab.engine.report import SerialPart
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import StateSpace
@@ -104,9 +119,34 @@ def _summarize(run: SoloRun, updated: dict[str, set[str]], shown: Container[str]
         f'had the effect "{quoted(str(effect.operation), shown)}"'
         for effect in add_effects((), run.events)
     ]
-    counts = Counter([*effects, *_net_changes(run, updated)])
+    emails = [f'sent the email "{quoted(e.email.subject)}"' for e in run.events if e.email]
+    counts = Counter([*_busy_locks(run), *effects, *emails, *_net_changes(run, updated)])
     changes = (f"{text} ({count} times)" if count > 1 else text for text, count in counts.items())
     return SerialPart(run.worker, describe_ending(run.ended, shown), tuple(changes))
+
+
+def _busy_locks(run: SoloRun) -> Iterable[str]:
+    """Name the locks that refused a worker, unless it later acquired or changed them."""
+    busy: dict[str, str] = {}
+    for step in run.steps:
+        if not (step.command and step.reply):
+            continue
+        target = Request.of(step.command).target
+        if _is_refused_claim(step.command, step.reply, target):
+            table = target.partition(".")[2] if step.command.statement else ""
+            lock = f"a lock in {table}" if table else f'the lock "{masked(target)}"'
+            busy[target] = f"found {lock} busy"
+        elif any(is_within((name, ""), target) for name in stored_names(step)):
+            busy.pop(target, None)
+    throttles = throttle_keys(busy)
+    return [text for target, text in busy.items() if target not in throttles]
+
+
+def _is_refused_claim(command: Command, reply: bytes, target: str) -> bool:
+    if command.statement is None:
+        return writes_if_absent(command) and is_refusal(command, reply)
+    is_rejected = failure_in(reply) == DUPLICATE_KEY or is_refusal(command, reply)
+    return command.name == "INSERT" and is_lock_name(target) and is_rejected
 
 
 def _net_changes(run: SoloRun, updated: dict[str, set[str]]) -> Iterator[str]:

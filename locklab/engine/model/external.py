@@ -3,16 +3,32 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
-from typing import Any, Protocol, TypeGuard
+from typing import Any, NamedTuple, Protocol, TypeGuard
 
 from locklab.engine.model.causes import Cause
 from locklab.engine.model.commands import Command
 from locklab.engine.model.middleware import Middleware, Recording, Separation
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.model.trace import Trace
-from locklab.engine.model.verdict import Doubt
+from locklab.engine.model.verdict import Doubt, Reason
+
+
+class Occasion(NamedTuple):
+    """What starts a worker, such as one user's click. Its work should usually happen only once.
+
+    Attributes:
+        name: how the user refers to it when accepting a repeat.
+        if_repeated: the doubt to raise if two workers both do that work.
+        identity: anything else that must be equal in two workers for one occasion.
+        period_s: how often the clock brings a new occasion, if it does.
+    """
+
+    name: str
+    if_repeated: Reason
+    identity: Hashable = None
+    period_s: int | None = None
 
 
 class ExternalProgram(Protocol):
@@ -84,6 +100,10 @@ class ExternalProgram(Protocol):
     @abstractmethod
     def cookies(self, name: str) -> Sequence[str]:
         """Return the values of the cookies that a request got from its preparatory requests."""
+
+    def occasion(self, name: str) -> Occasion | None:
+        """Return what starts this worker, if it is known that others may share it."""
+        return None
 
     @abstractmethod
     def use_middleware(self, separation: Separation) -> None:

@@ -20,6 +20,7 @@ from locklab.engine.model.commands import (
     Reply,
 )
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.external import Occasion
 from locklab.engine.model.formatting import ELLIPSIS
 from locklab.engine.model.middleware import Middleware, Recording, Separation
 from locklab.engine.model.option_names import option
@@ -103,6 +104,15 @@ class RequestWorker(ExternalWorker):
 
     def cookies(self, name: str) -> Sequence[str]:
         return self.sessions[name].cookie_values if name in self.sessions else ()
+
+    def occasion(self, name: str) -> Occasion | None:
+        """One client that sends the same request twice has clicked twice, or is retrying."""
+        session = self.sessions.get(name) or Session()
+        sent = session.completed(self.request)
+        headers, body = sent.encode()
+        client = None if self.request.has_token else session
+        identity = client, self.app.text, sent.method, sent.target, frozenset(headers), body
+        return Occasion(path_of(self.request), Reason.REPEATED_REQUEST, identity)
 
     def use_middleware(self, separation: Separation) -> None:
         if separation.private != self._middleware.private:  # The recorded runs have other steps.

@@ -16,7 +16,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote, urlencode
+from urllib.parse import parse_qsl, quote, urlencode
 
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import shortened
@@ -40,6 +40,7 @@ _NOT_IN_HEADER = re.compile(r"[^\t -~]")
 #: These delimit the message, so a wrong value could hang the server or smuggle a second request.
 _FRAMING_HEADERS = ("content-length", "transfer-encoding")
 _PLACEHOLDER = re.compile(r"\{([A-Za-z_][\w-]*(?:\.[\w-]+)*)\}")
+_TOKEN_NAME = re.compile(r"authorization|cookie|token$|(api|idempotency)[-_]?key", re.I)
 _SAFE_IN_TARGET = "!$%&'()*+,/:;=?@[]~{}"
 
 
@@ -67,6 +68,13 @@ class Request:
     @property
     def host(self) -> str:
         return next((value for name, value in self.headers if name.lower() == "host"), None) or HOST
+
+    @property
+    def has_token(self) -> bool:
+        """Whether the user has given it a value that identifies its client or its operation."""
+        query = parse_qsl(self.target.partition("?")[2])
+        items = *self.headers, *query, *self.fields
+        return any(value and _TOKEN_NAME.search(name) for name, value in items)
 
     def has_header(self, name: str) -> bool:
         """Whether the user has set or removed this header."""

@@ -13,7 +13,7 @@ from locklab.engine.model.redaction import describe_ending
 from locklab.engine.model.response import Response
 from locklab.engine.program import Program
 from locklab.engine.serial_summary import summarize_serial_runs
-from locklab.stores import sqlite
+from locklab.stores import mariadb, sqlite
 
 needs_php = pytest.mark.needs("php")
 
@@ -38,13 +38,49 @@ def test_the_serial_run_follows_the_verdict(php):
     assert evidence(result) == [
         "One at a time (check that this is what you intend):",
         '  A printed "credited", changed credit by +50, and set status to used.',
-        "  B finished, and changed nothing.",
+        '  B finished, and found the lock "status" busy.',
     ]
     assert json.loads(json.dumps(result.data))["serial_runs"][0][1] == {
         "worker": "B",
         "ending": "finished",
-        "changes": [],
+        "changes": ['found the lock "status" busy'],
     }
+
+
+@needs_php
+def test_the_serial_run_shows_emails_and_the_lock_that_refused_a_worker(php):
+    code = """
+        foreach (['hits', 'hits:timer'] as $throttle) { $redis->set($throttle, 1, ['nx']); }
+        $redis->setnx('credit', 1);
+        $redis->incr('credit');
+        if ($redis->set('mention', 1, ['nx', 'ex' => 60])) {
+            echo "To: ana@example.test\\nSubject: Hello\\n\\nYou were mentioned.\\n";
+        }"""
+    first, second = evidence(passing(php(code)))[1:3]
+    assert 'sent the email "Hello"' in first
+    assert "busy" not in first
+    assert second == '  B finished, found the lock "mention" busy, and changed credit by +1.'
+
+
+@pytest.mark.needs("php", "mariadb")
+def test_the_serial_run_shows_a_busy_lock_in_a_table(php):
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE cache_locks (name CHAR(9) PRIMARY KEY)",
+            "CREATE TABLE tags (name CHAR(9) PRIMARY KEY)",
+        )
+
+    code = """
+        $address = 'mysql:host=' . getenv('DB_HOST') . ';port=' . getenv('DB_PORT');
+        $db = new PDO("$address;dbname=" . getenv('DB_DATABASE'), 'root');
+        $redis->incr('posts');
+        $db->exec("INSERT IGNORE INTO tags VALUES ('php')");
+        try { $db->exec("INSERT INTO cache_locks VALUES ('mention')"); } catch (PDOException) {}"""
+    result = explore(php(code, database="db"), setup=setup, check=serializable_outcome, pauses=0)
+    assert result.serial_runs[0][1].changes == (
+        "found a lock in cache_locks busy",
+        "changed posts by +1",
+    )
 
 
 @needs_php

@@ -15,6 +15,7 @@ from locklab.engine.invariants.ownership import Location, delivered_replies
 from locklab.engine.invariants.serial.late_arrivals import LateArrivals
 from locklab.engine.invariants.serial.net_changes import Change, track_changes
 from locklab.engine.invariants.serial.outcome.conflicts import Request, failure_in, is_refusal
+from locklab.engine.invariants.serial.outcome.unreadable import Unreadable
 from locklab.engine.model.causes import request_target
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command
 from locklab.engine.model.log import Email
@@ -64,6 +65,7 @@ class History(NamedTuple):
     late: LateArrivals | None = LateArrivals()
     emails: tuple[Email, ...] = ()
     has_fault: bool = False
+    unreadable: Unreadable = Unreadable()
 
     def conflicts_of(self, worker: str) -> Conflicts:
         return dict(self.conflicts).get(worker, Conflicts())
@@ -108,6 +110,7 @@ def track_history(history: History, transition: Transition) -> History:
         history.late and history.late.after(transition, bool(changes)),
         tuple(sorted((*history.emails, *emails), key=repr)) if emails else history.emails,
         history.has_fault or move.is_fault,
+        history.unreadable.after(transition),
     )
 
 
