@@ -1,9 +1,9 @@
-"""Check the Binder image and the offline classroom container without building them.
+"""Check the images of Binder, the workbook and the checker without building them.
 
 Building needs a container engine. These tests check the build file that repo2docker generates, and
 run the wheel commands of container/Containerfile in a temporary folder, on part of the lock file.
 They do not check that conda resolves the packages or that postBuild succeeds.
-`.github/workflows/images.yml` builds both images once a week.
+`.github/workflows/images.yml` builds the images once a week.
 """
 
 import importlib.util
@@ -15,15 +15,21 @@ import tomllib
 from pathlib import Path
 
 import pytest
+from packaging.specifiers import SpecifierSet
 
 from tests.project.source import ROOT
 
 # Runs in a separate environment, to keep its 40 dependencies out of the lock file.
 REPO2DOCKER = "jupyter-repo2docker==2026.4.0"
 CONTAINERFILE = ROOT / "container" / "Containerfile"
-each_containerfile = pytest.mark.parametrize(
-    "file", sorted(CONTAINERFILE.parent.glob("*Containerfile")), ids=lambda file: file.name
-)
+CONTAINERFILES = sorted(CONTAINERFILE.parent.glob("*Containerfile"))
+each_containerfile = pytest.mark.parametrize("file", CONTAINERFILES, ids=lambda file: file.name)
+#: Each file that chooses a Python for users, and the pattern of that version in it.
+PYTHON_VERSIONS = {
+    **{f"container/{file.name}": r"^FROM python:([\d.]+)" for file in CONTAINERFILES},
+    **dict.fromkeys(["environment.yml", "binder/environment.yml"], r"^ *- python=([\d.]+)"),
+    "action.yml": r'^ *python-version: "([\d.]+)"',
+}
 on_linux = pytest.mark.skipif(
     sys.platform != "linux", reason="what the images are made from (they are Linux)"
 )
@@ -34,6 +40,33 @@ def uv(*arguments: str, **settings) -> subprocess.CompletedProcess:
     return subprocess.run(
         [sys.executable, "-m", "uv", *arguments], capture_output=True, text=True, **settings
     )
+
+
+# --- the Python of each image -------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("file", PYTHON_VERSIONS)
+def test_the_image_has_a_python_that_can_install_lock_lab(file):
+    versions = re.findall(PYTHON_VERSIONS[file], (ROOT / file).read_text("utf-8"), re.MULTILINE)
+    assert versions, f"{file} must name its Python, because a distribution's own may be too old"
+    assert [version for version in versions if version not in required_python()] == []
+
+
+@each_containerfile
+def test_the_last_stage_starts_from_a_python_image(file):
+    bases = [rest for name, rest in instructions(file) if name == "FROM"]
+    assert bases[-1].startswith("python:")
+
+
+def test_the_action_refuses_the_same_pythons_as_pip():
+    script = (ROOT / "container/action.sh").read_text("utf-8")
+    [(major, minor)] = re.findall(r"sys.version_info < \((\d+), (\d+)\)", script)
+    assert required_python() == f">={major}.{minor}"
+
+
+def required_python() -> SpecifierSet:
+    settings = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))
+    return SpecifierSet(settings["project"]["requires-python"])
 
 
 # --- Binder -------------------------------------------------------------------------------------
