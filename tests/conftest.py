@@ -10,7 +10,9 @@ from typing import Any
 
 import pytest
 
+from locklab.engine.model import secret_values
 from locklab.programs.isolation import seccomp
+from locklab.programs.secret_sources import collect_from_statement
 from tests.php_stacks import UNUSED_PHP_EXTENSIONS
 from tests.tiers import needs_of
 
@@ -73,6 +75,14 @@ def run_programs_without_a_sandbox() -> Iterator[None]:
         if os.name == "posix" and seccomp.unavailable():
             patch.setattr("locklab.programs.worker.require_protection", lambda: None)
         yield
+
+
+@pytest.fixture(autouse=True)
+def forget_secrets() -> Iterator[None]:
+    """One test's password must not be masked in the next one's report."""
+    yield
+    secret_values.forget_all()
+    collect_from_statement.cache_clear()
 
 
 @pytest.fixture(autouse=True)

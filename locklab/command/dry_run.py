@@ -6,7 +6,6 @@ by mistake then fails, instead of passing without a search.
 
 from __future__ import annotations
 
-import json
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -16,6 +15,7 @@ from locklab.command import streams
 from locklab.command.report.terminal import Style, describe_step
 from locklab.command.result import EXIT_INCONCLUSIVE, EXIT_NOT_RUN, doubts_json, step_json
 from locklab.engine.dry_run import DryRun, WorkerRun
+from locklab.engine.model import redaction
 
 #: How many steps to show at each end of a long run, unless --trace is given.
 _STEPS_AT_EACH_END = 15
@@ -48,7 +48,7 @@ class DryRunResult:
     def show(self, as_json: bool, all_steps: bool) -> int:
         """Print the result, and return the exit code."""
         style = Style.of(sys.stdout)
-        text = json.dumps(self._data(), indent=2) if as_json else self._text(style, all_steps)
+        text = redaction.as_json(self._data()) if as_json else self._text(style, all_steps)
         streams.write(sys.stdout, f"{text}\n")
         return self.exit_code
 

@@ -1,9 +1,13 @@
-"""Rebuild the user's command line, to replay a schedule or to repeat the search."""
+"""Rebuild the user's command line, to replay a schedule or to repeat the search.
+
+The line reads each secret from a variable, and the shell refuses to run it if that is unset.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import os
+import re
 import shlex
 import shutil
 import sys
@@ -11,7 +15,7 @@ from collections.abc import Iterator
 from contextvars import ContextVar
 from pathlib import Path
 
-from locklab.engine.model.redaction import without_password
+from locklab.engine.model.secret_values import as_variables
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.timestamps import EPOCH_S
 
@@ -19,6 +23,8 @@ _LARAVEL_SETTINGS = (
     *("CACHE_STORE", "CACHE_DRIVER", "SESSION_DRIVER"),
     *("QUEUE_CONNECTION", "MAIL_MAILER"),
 )
+_URL_PASSWORD = re.compile(r"://[^:/@]*:(?!\{DB_PASSWORD\}@)([^/@]+(?:@[^\s/@,]*)*)@")
+_VARIABLE = re.compile(r'"\$\{(\w+):\?\}"')
 _arguments: ContextVar[list[str] | None] = ContextVar("arguments", default=None)
 
 
@@ -43,12 +49,44 @@ def command_line(*extra_options: str, start_s: int = EPOCH_S, without: tuple[str
     has_start = any(_is_one_of(word.partition("=")[0], "--start") for word in words[:end])
     if start_s != EPOCH_S and not has_start:
         extra_options = ("--start", format_start(start_s), *extra_options)
-    worker = map(without_password, words[end:])
-    options = _search_options(words[:end], without)
-    return shlex.join([*_settings(), *_executable(), *options, *extra_options, *worker])
+    passwords: dict[str, str] = {}
+    return " ".join(
+        [
+            *map(shlex.quote, [*_settings(), *_executable()]),
+            *_search_options(words[:end], without, passwords),
+            *map(shlex.quote, extra_options),
+            *(_quoted(word, passwords) for word in words[end:]),
+        ]
+    )
 
 
-def _search_options(arguments: list[str], without: tuple[str, ...]) -> Iterator[str]:
+def variables_in(command: str) -> list[str]:
+    """The variables from which a printed command reads its secrets."""
+    return list(dict.fromkeys(_VARIABLE.findall(command)))
+
+
+def _quoted(word: str, passwords: dict[str, str] | None = None) -> str:
+    """Quote an argument for the shell, with variables in place of its secrets.
+
+    Args:
+        passwords: collects the variables for the passwords in URLs that are too ordinary to be
+            masked everywhere. Without it, those stay.
+    """
+    parts = []
+    for text, variable in as_variables(word):
+        while passwords is not None and (login := _URL_PASSWORD.search(text)):
+            number = f"_{len(passwords) + 1}" if passwords else ""
+            name = passwords.setdefault(login[1], f"LOGIN_PASSWORD{number}")
+            parts.append((text[: login.start(1)], name))
+            text = text[login.end(1) :]
+        parts.append((text, variable))
+    quoted = ((text and shlex.quote(text)) + (name and f'"${{{name}:?}}"') for text, name in parts)
+    return "".join(quoted) or "''"
+
+
+def _search_options(
+    arguments: list[str], without: tuple[str, ...], passwords: dict[str, str]
+) -> Iterator[str]:
     words = iter(arguments)
     for word in words:
         name, equals, _ = word.partition("=")
@@ -56,9 +94,9 @@ def _search_options(arguments: list[str], without: tuple[str, ...]) -> Iterator[
             if not equals:
                 next(words, "")
         elif _is_one_of(name, "--set", "--check", "--before"):  # test data, even if it is a URL
-            yield from [word] if equals else [word, next(words, "")]
+            yield from map(_quoted, [word] if equals else [word, next(words, "")])
         elif not _is_one_of(name, "--json", "--trace"):
-            yield without_password(word)
+            yield _quoted(word, passwords)
 
 
 def _is_one_of(name: str, *options: str) -> bool:

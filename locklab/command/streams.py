@@ -6,12 +6,15 @@ import errno
 import os
 from typing import TextIO
 
+from locklab.engine.model.secret_values import without_known_secrets
+
 
 def write(stream: TextIO | None, text: str) -> None:
     """Write and flush. Output to a closed pipe or a closed terminal is discarded."""
     if stream is None:  # the process was started with this descriptor closed
         return
     encoding = stream.encoding or "utf-8"  # It may not cover the text, such as a file's name.
+    text = without_known_secrets(text)  # A traceback, for example, has passed no other mask.
     try:
         stream.write(text.encode(encoding, "backslashreplace").decode(encoding))
         stream.flush()

@@ -41,6 +41,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.formatting import duration
 from locklab.engine.model.redaction import without_secrets
+from locklab.engine.model.secret_values import without_known_secrets
 from locklab.engine.model.store import without_database
 from locklab.engine.model.trace import Trace
 
@@ -144,8 +145,7 @@ class Timeline(Sheet):
         self.abbreviated: list[tuple[int, str]] = []
         self.label_height = 0  # beneath a worker, for the label of an overlap
         super().__init__(self.step_count + self.has_next_column, self.trace.worker_names, width)
-        if self.trace.is_redacted:
-            self.redact = without_secrets
+        self.redact = without_secrets if self.trace.is_redacted else without_known_secrets
         self.damage: Damage | None = find_damage(story)
         self.columns: list[int] = []
         self.lead: list[str] = []
@@ -223,7 +223,7 @@ class Timeline(Sheet):
             label = label if label == NEXT else f"step {label}"
             indent = max(LABEL_WIDTH + 10, MARGIN + 8 * len(label))
             self.draw_text(label, MARGIN, self.y + 13, "quiet start")
-            self.paragraph(command, "code", 13, indent)
+            self.paragraph(self.redact(command), "code", 13, indent)
             self.y -= 4
         self.y += 8 * bool(self.abbreviated)
         self.abbreviated = []
@@ -423,7 +423,7 @@ class Timeline(Sheet):
     def _mark(self, mark: Mark, worker: str, y: float) -> int:
         """Draw one step of a worker. Return the number of lines of text below it."""
         x = self.x(mark.at)
-        tooltip = element("title", escape(f"{mark.command} → {mark.reply}"))
+        tooltip = element("title", escape(self.redact(f"{mark.command} → {mark.reply}")))
         first_element = len(self.front)
         self.front.append(_marker(self, mark, worker, x, y))
         self.symbols |= {"crash"} if mark.fault == moves.CRASH else {mark.kind, mark.fault}

@@ -18,6 +18,7 @@ from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from typing import Any
 
+from locklab.engine.model.secret_values import without_known_secrets
 from locklab.engine.model.trace import Trace
 from locklab.engine.result_html import FAILED
 
@@ -139,7 +140,8 @@ class Reporter:
 
     def report(self, status: str) -> None:
         self._due_at, self.has_reported = self._clock() + _REPORT_EVERY_S, True
-        self._progress(f"{self._header}exploring: {status}, {self.elapsed_s:.0f} s")
+        header = without_known_secrets(self._header)
+        self._progress(f"{header}exploring: {status}, {self.elapsed_s:.0f} s")
 
     def announce(self, remaining: str) -> None:
         """Say above all further messages that a stage has found nothing, and what remains."""

@@ -16,6 +16,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import NOT_STARTED, Command, Ended, Pending, Waiting
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled, ScheduleError
 from locklab.engine.model.formatting import clock_time, undefined_in_caller
+from locklab.engine.model.redaction import reading_variables
 from locklab.engine.model.schedule import Move, Schedule, thread_name
 from locklab.engine.model.start_time import Start
 from locklab.engine.model.trace import Step, Trace, step_of
@@ -87,7 +88,7 @@ class Execution:
         """Return the trace so far, without running the final-state checks."""
         program, pending = self.program, self.space.pending(self.state)
         text = str(Schedule(step.move for step in self.steps))
-        call = program.call("replay", text, partial=partial)
+        call = reading_variables(program.call("replay", text, partial=partial))
         return Trace(
             worker=program.name,
             worker_names=self.space.worker_names,

@@ -84,6 +84,7 @@ class Access:
         fixed_columns: the columns that a WHERE clause without OR compares with a single value.
         assignments: the SET clause of an UPDATE.
         inserted_columns: the column list of an INSERT, if it has one.
+        inserted_values: the values in its VALUES clause, if it has a column list.
         inserted_rows: the number of rows in the VALUES clause of an INSERT.
         limit: the row count of the LIMIT clause.
         is_plain_write: whether it is an INSERT or UPDATE that is known to return no stored value,
@@ -104,6 +105,7 @@ class Access:
     fixed_columns: Mapping[str, Operand] = field(default_factory=dict)
     assignments: tuple[Assignment, ...] = ()
     inserted_columns: frozenset[str] | None = None
+    inserted_values: tuple[Assignment, ...] = ()
     inserted_rows: int = 0
     limit: Operand = None
     is_plain_write: bool = False

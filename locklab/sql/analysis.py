@@ -83,6 +83,11 @@ def analyse(statement: Statement) -> Access:
         fixed_columns=_fixed_columns(main, statement),
         assignments=tuple(_assignments(main, statement)),
         inserted_columns=None if columns is None else frozenset(name.name for name in columns),
+        inserted_values=tuple(
+            Assignment(column.name, _operand(value, statement))
+            for row in rows
+            for column, value in zip(columns or (), row.expressions, strict=False)
+        ),
         inserted_rows=len(rows),
         limit=_operand(limit.expression, statement) if limit else None,
         is_plain_write=bool(writes) and all(_is_plain(node, statement) for node in tree.walk()),

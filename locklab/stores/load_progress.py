@@ -7,6 +7,7 @@ import sys
 from collections.abc import Iterable, Iterator
 from time import monotonic
 
+from locklab.engine.model.secret_values import without_known_secrets
 from locklab.sql.script import ScriptStatement
 
 _INTERVAL_S = 3
@@ -15,7 +16,7 @@ _INTERVAL_S = 3
 def notify(message: str) -> None:
     if sys.stderr:
         with contextlib.suppress(OSError):  # The reader of the pipe may be gone.
-            print(message, file=sys.stderr, flush=True)
+            print(without_known_secrets(message), file=sys.stderr, flush=True)
 
 
 def with_progress[Sql: str](statements: Iterable[Sql], activity: str = "Loading") -> Iterator[Sql]:

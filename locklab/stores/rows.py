@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
+from locklab.engine.model.formatting import has_display_name
+from locklab.engine.model.secret_names import is_secret_column
+from locklab.engine.model.secret_values import remember
 from locklab.engine.model.store import Key, TableRow
 from locklab.sql.statement import literal
 
@@ -38,6 +41,17 @@ def row_contents(table: Table) -> Iterable[tuple[str, Key]]:
             text, value=repr(values), expires_at_ms=None, row=True, named_by=named_by, table_row=row
         )
         yield name, entry
+
+
+def remember_secrets(table: str, column: str, values: Iterable[Any]) -> None:
+    """Keep the values of a column such as `password` out of reports.
+
+    A number is more likely to be a fencing token, and a worker's random token already has a label.
+    """
+    for value in values if is_secret_column(table, column) else ():
+        text = value.decode(errors="backslashreplace") if isinstance(value, bytes) else value
+        if isinstance(text, str) and not has_display_name(text):
+            remember(column, text)
 
 
 def row_key(table: Table, row: Row) -> str:

@@ -35,6 +35,9 @@ resp          encoding and decoding of the Redis wire protocol
 errors        the checker's exception types
 formatting    values, function names and tables as text
 redaction     keeping secrets out of reports
+secret_values the secrets that a check has met, and where a text has them
+secret_names  which variables, headers and columns hold secrets
+escapes       a text with its URL, JSON, SQL and HTML escapes undone
 option_names  options spelled for either Python or the command line
 reading       a user's text files and JSON
 writing       atomic writes of a user's files, and backups

@@ -11,6 +11,8 @@ from typing import Any
 
 from greenlet import getcurrent
 
+from locklab.engine.model.secret_values import without_known_secrets
+
 
 class _CheckerException(Exception):
     """Records itself on the running worker process, so that the worker cannot suppress it."""
@@ -20,6 +22,9 @@ class _CheckerException(Exception):
         process = getattr(getcurrent(), "process", None)
         if process is not None:
             process.stopped_by = process.stopped_by or self
+
+    def __str__(self) -> str:
+        return without_known_secrets(super().__str__())
 
 
 class LabkitError(_CheckerException):
@@ -58,7 +63,7 @@ class SchemaError(LabkitError):
         self.source, self.problem = source, problem
 
     def __str__(self) -> str:
-        return f"{self.source}: {self.problem}"
+        return without_known_secrets(f"{self.source}: {self.problem}")
 
 
 class NotModelled(LabkitError):

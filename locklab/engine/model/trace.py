@@ -28,6 +28,7 @@ from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import clock_time, fill, shortened, table, wrapped
 from locklab.engine.model.redaction import without_secrets
 from locklab.engine.model.schedule import Move, Schedule, thread_name
+from locklab.engine.model.secret_values import without_known_secrets
 from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.transitions import Transition, Turn
@@ -179,7 +180,7 @@ class Trace:
             for worker, pending in self.pending.items()
             if not isinstance(pending, Ended)
         )
-        return without_secrets(text) if self.is_redacted else text
+        return without_secrets(text) if self.is_redacted else without_known_secrets(text)
 
     def redacted(self) -> Trace:
         """Return a copy for a report, with no secrets in its text. Its `call` still runs."""
@@ -205,9 +206,9 @@ class Trace:
                         str(step.number),
                         str(step.move),
                         clock_time(step.at_ms),
-                        step.command,
-                        step.reply,
-                        "; ".join(step.notes),
+                        *map(
+                            without_known_secrets, (step.command, step.reply, "; ".join(step.notes))
+                        ),
                     )
                     for step in self.steps
                 ),
@@ -222,7 +223,7 @@ class Trace:
         if self.broken is not None:
             earlier = self.broken_at != len(self.steps)
             where = f" at step {self.broken_at}" if earlier else ""
-            lines.append(fill(f"Invariant violated{where}: {self.broken}."))
+            lines.append(fill(without_known_secrets(f"Invariant violated{where}: {self.broken}.")))
         return "\n".join(lines)
 
     __repr__ = __str__

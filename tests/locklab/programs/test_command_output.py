@@ -142,7 +142,7 @@ def test_user_text_that_looks_like_an_option_is_unchanged(run):
 def test_the_replay_command_hides_a_password_but_keeps_its_placeholder(monkeypatch):
     urls = ["x://me:secret@host", "x://me:{DB_PASSWORD}@host"]
     monkeypatch.setattr("sys.argv", ["locklab", *urls])
-    assert shlex.split(command_line())[1:] == ["x://me@host", urls[1]]
+    assert shlex.split(command_line())[1:] == ["x://me:${LOGIN_PASSWORD:?}@host", urls[1]]
 
 
 def test_advice_names_flags_only_on_the_command_line(run):
