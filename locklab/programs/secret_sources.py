@@ -11,13 +11,14 @@ import os
 import re
 import shlex
 from collections import ChainMap
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from urllib.parse import unquote
 
 from locklab.engine.model.commands import Command
 from locklab.engine.model.secret_names import is_secret_column, is_secret_field, is_secret_variable
 from locklab.engine.model.secret_values import remember
+from locklab.programs.web.syntax import parse_request
 from locklab.sql.access import bind
 from locklab.stores.rows import remember_secrets
 from locklab.stores.sql_commands import program_parameters
@@ -57,7 +58,15 @@ def collect_for_program(arguments: Iterable[str], environment: Mapping[str, str]
         _collect_word(f"{word}={following}" if is_option else word)
 
 
-def collect_from_header(name: str, value: str) -> None:
+def collect_for_request(texts: Sequence[str]) -> None:
+    """Collect from requests, including the headers that they read from files."""
+    collect_for_program(texts, {})  # first, because a syntax error quotes the request
+    for text in texts:
+        for name, value in parse_request(text).headers:
+            _collect_from_header(name, value or "")
+
+
+def _collect_from_header(name: str, value: str) -> None:
     if not is_secret_variable(name) or _PLACEHOLDER.search(value):
         return
     if name.lower() == "cookie":  # The application sees each value alone.
@@ -96,7 +105,7 @@ def _collect_word(word: str) -> None:
     if (item := _ITEM.fullmatch(word)) and not _REDIS_KEY.match(word.replace(":=", "=")):
         name, separator, value = item.group("name", "separator", "value")
         if separator == ":" or name.isupper() or name.startswith("--"):
-            collect_from_header(name, value)
+            _collect_from_header(name, value)
         elif is_secret_field(name) and not _PLACEHOLDER.search(value):
             remember(name, value.strip('"') if separator == ":=" else value)
     _collect_from_url("URL", word)

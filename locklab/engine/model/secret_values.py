@@ -30,7 +30,7 @@ _ELLIPSIS = re.compile(r"\.\.\.|…")
 _END = re.compile(r"""["']|$""", re.MULTILINE)
 #: A cut can leave this much of an escape such as \u00e9.
 _ESCAPE_REST = 5
-_ESCAPE_START = re.compile(r"(\\+\w{0,4}|(%\w{0,2}){1,3}|&#?\w{0,5})$")
+_ESCAPE_START = re.compile(r"(\\+\w{0,4}|(%\w{0,2}){1,3}|&#?\w{0,5}|\[.?)$")
 
 
 class Secret(NamedTuple):
