@@ -21,7 +21,7 @@ from locklab.engine.model.timestamps import EPOCH_S
 
 _LARAVEL_SETTINGS = (
     *("CACHE_STORE", "CACHE_DRIVER", "SESSION_DRIVER"),
-    *("QUEUE_CONNECTION", "MAIL_MAILER"),
+    *("QUEUE_CONNECTION", "DB_CONNECTION"),
 )
 _URL_PASSWORD = re.compile(r"://[^:/@]*:(?!\{DB_PASSWORD\}@)([^/@]+(?:@[^\s/@,]*)*)@")
 _VARIABLE = re.compile(r'"\$\{(\w+):\?\}"')

@@ -14,7 +14,6 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from locklab.engine.model.events import Event
-from locklab.engine.model.secret_values import spellings
 
 
 class Cause(NamedTuple):
@@ -37,12 +36,8 @@ class Cause(NamedTuple):
         if self.is_marker:
             text = " ".join([event.name, *(str(value) for _, value in event.details)])
             is_marker = not (event.implied or event.output)
-            return is_marker and self._starts(text, f"{self.trigger} ")
-        return self._starts(request_target(event), f"{self.trigger.rstrip('/')}/")
-
-    def _starts(self, text: str, start: str) -> bool:
-        """`start` ends with a separator, so that it matches only whole words."""
-        return any((each + start[-1]).startswith(start) for each in spellings(text, start))
+            return is_marker and f"{text} ".startswith(f"{self.trigger} ")
+        return f"{request_target(event)}/".startswith(f"{self.trigger.rstrip('/')}/")
 
     def __str__(self) -> str:
         if self.is_marker:

@@ -26,6 +26,8 @@ _MIN_PIECE = 4
 #: From this length, a secret that is more than a word also counts inside a longer word.
 _MIN_UNMISTAKABLE = 8
 _ELLIPSIS = re.compile(r"\.\.\.|…")
+#: In a printed line, "#" replaces what looks like a time or a token, and so a part of a secret.
+_CUT = re.compile(f"{_ELLIPSIS.pattern}|#")
 #: A quotation or a line of output can end at a limit without an ellipsis.
 _END = re.compile(r"""["']|$""", re.MULTILINE)
 #: A cut can leave this much of an escape such as \u00e9.
@@ -122,7 +124,7 @@ def _find(text: str, with_pieces: bool = True) -> tuple[Found, ...]:
     decoded = list(readings(text))
     places = [
         Found(offsets[start], offsets[end], secret)
-        for find in ((_whole, _beginnings, _remainders) if with_pieces else (_whole,))
+        for find in ((_whole, _beginnings, _endings, _middles) if with_pieces else (_whole,))
         for reading, offsets in decoded
         for start, end, secret in find(reading)
     ]
@@ -159,32 +161,35 @@ def _is_unmistakable(text: str) -> bool:
 def _beginnings(text: str) -> Iterator[Found]:
     """Find the secrets whose end was cut off."""
     for start, candidates in _starts(text):
+        first = start + _MIN_PIECE
+        limit = first + max(len(each.value) for each in candidates) + _ESCAPE_REST
         ends = {}
-        if cut := _ELLIPSIS.search(text, start + _MIN_PIECE):
-            piece = text[start : cut.start()]
-            intact = piece[:_MIN_PIECE] + _ESCAPE_START.sub("", piece[_MIN_PIECE:])
-            ends[intact] = cut.start()
+        for cut in _CUT.finditer(text, first, limit):
+            ends[text[start:first] + _ESCAPE_START.sub("", text[first : cut.start()])] = cut.start()
         if (end := _END.search(text, start)) and _is_unmistakable(text[start : end.start()]):
             ends[text[start : end.start()]] = end.start()
         for piece, position in ends.items():
-            for secret in (each for each in candidates if each.value.startswith(piece)):
+            if secret := next((each for each in candidates if each.value.startswith(piece)), None):
                 yield Found(start, position, secret)
 
 
-def _remainders(text: str) -> Iterator[Found]:
-    """Find the end or the middle of a secret after an ellipsis."""
-    for cut, following in pairwise([*_ELLIPSIS.finditer(text), None]):
-        assert cut
-        section = text[cut.end() : following.start() if following else None]
-        for length in range(_MIN_PIECE, len(section) + 1):
-            for secret in _by_end.get(section[length - _MIN_PIECE : length], ()):
-                if secret.value.endswith(_after_broken_escape(section[:length])):
-                    yield Found(cut.end(), cut.end() + length, secret)
-        if following and _is_unmistakable(middle := _ESCAPE_START.sub("", section)):
-            pieces = list(filter(_is_unmistakable, _after_broken_escape(middle)))
-            for secret in _secrets.values():
-                if any(piece in secret.value for piece in pieces):
-                    yield Found(cut.end(), following.start(), secret)
+def _endings(text: str) -> Iterator[Found]:
+    """Find the secrets whose start was cut off."""
+    cuts = [cut.end() for cut in _CUT.finditer(text)]
+    for end in range(len(text) + 1) if cuts else ():
+        for secret in _by_end.get(text[end - _MIN_PIECE : end], ()):
+            for start in cuts:
+                if secret.value.endswith(_after_broken_escape(text[start:end])):
+                    yield Found(start, end, secret)
+
+
+def _middles(text: str) -> Iterator[Found]:
+    """Find the secrets that have lost both ends, as in an excerpt."""
+    for before, after in pairwise(_ELLIPSIS.finditer(text)):
+        middle = _ESCAPE_START.sub("", text[before.end() : after.start()])
+        for piece in filter(_is_unmistakable, _after_broken_escape(middle)):
+            if secret := next((_secrets[each] for each in _secrets if piece in each), None):
+                yield Found(before.end(), after.start(), secret)
 
 
 def _after_broken_escape(piece: str) -> tuple[str, ...]:

@@ -16,6 +16,7 @@ from typing import Any
 from locklab.engine.invariants.name_guesses import SESSION_FILE
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.option_names import has_flag, option
+from locklab.engine.model.secret_values import for_pattern
 from locklab.engine.model.value_guesses import file_pattern
 from locklab.engine.model.verdict import Doubt, Reason
 
@@ -71,7 +72,7 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
 
 def _pattern_for(path: str) -> str:
     """Also match the names that other runs generate, but never every file in a folder."""
-    folder, name = os.path.split(_UNDECODED_BYTE.sub("?", glob.escape(path)))
+    folder, name = os.path.split(_UNDECODED_BYTE.sub("?", glob.escape(for_pattern(path))))
     pattern = file_pattern(name)
     return os.path.join(folder, pattern if pattern.strip("*.") else name)
 
