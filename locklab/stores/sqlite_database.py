@@ -163,6 +163,10 @@ class Snapshot:
         return None
 
 
+class _StoreConnection(sqlite3.Connection):
+    """By this class, `engine.isolation` tells our connections from those of the user."""
+
+
 class _Authorizer:
     """A SQLite authorizer callback that denies operations that cannot be replayed.
 
@@ -213,7 +217,7 @@ class Database:
         self._authorizer = _Authorizer()
         self._open: list[sqlite3.Connection] = []
         self.close = weakref.finalize(self, _close, folder, self._open)
-        self._memory = self._track(sqlite3.connect(":memory:", check_same_thread=False))
+        self._memory = self._track(_StoreConnection(":memory:", check_same_thread=False))
         self._admin = self._connect(guarded=False)
         self._admin.execute("PRAGMA user_version = 1")  # an empty file cannot be serialized
         self._connections = {"lab": self._connect(guarded=True)}
@@ -304,7 +308,7 @@ class Database:
 
     def _connect(self, *, guarded: bool) -> sqlite3.Connection:
         connection = self._track(
-            sqlite3.connect(self._path, isolation_level=None, timeout=0, check_same_thread=False)
+            _StoreConnection(self._path, isolation_level=None, timeout=0, check_same_thread=False)
         )
         connection.execute("PRAGMA journal_mode = MEMORY")
         connection.execute("PRAGMA synchronous = OFF")

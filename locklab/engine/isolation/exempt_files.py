@@ -37,9 +37,15 @@ _IN_CACHE = re.compile(
 )
 
 
+def with_slashes(path: str) -> str:
+    """Spell a path of Windows as the patterns expect."""
+    return path.replace(os.sep, "/")
+
+
 def _in_project(path: str) -> str:
     """Drop the current folder from a path, because a project may itself be in `logs/`."""
-    return path.removeprefix(os.getcwd()) if Path(path).is_relative_to(Path.cwd()) else path
+    is_inside = Path(path).is_relative_to(Path.cwd())
+    return with_slashes(path.removeprefix(os.getcwd()) if is_inside else path)
 
 
 class ExemptFiles:

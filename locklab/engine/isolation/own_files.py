@@ -116,6 +116,7 @@ class OwnFiles:
     def accept_changes(self, paths: Iterable[str]) -> None:
         """Call this when a program has stopped writing. A later change is somebody else's."""
         with self._lock:
+            self.settle()
             for path in paths:
                 with contextlib.suppress(OSError):
                     if self.owns(path) and (file := _identify(path)):

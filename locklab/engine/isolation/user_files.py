@@ -15,6 +15,7 @@ from locklab.engine.isolation.exempt_files import (
     is_lock_file,
     is_log,
     may_be_log,
+    with_slashes,
 )
 from locklab.engine.isolation.own_files import OWN_FILES
 
@@ -23,7 +24,7 @@ class UserFiles:
     """The files around the project in the current folder. `ignored` lists shell patterns."""
 
     def __init__(self, ignored: Sequence[str] = ()) -> None:
-        self._ignored = [*ignored, *map(os.path.realpath, ignored)]
+        self._ignored = list(map(with_slashes, [*ignored, *map(os.path.realpath, ignored)]))
         self.exempt = ExemptFiles()
 
     def is_damaged_by(self, change: Change) -> bool:
@@ -35,6 +36,7 @@ class UserFiles:
         return not (change.operation in APPENDS and may_be_log(change.path))
 
     def is_ignored(self, path: str) -> bool:
+        path = with_slashes(path)
         return bool(RUNTIME_FILE.search(path)) or any(
             fnmatchcase(path, pattern) or fnmatchcase(path, f"{pattern}/*")
             for pattern in self._ignored
@@ -47,7 +49,7 @@ class UserFiles:
             written: the paths of such files that the run has written, which this method updates.
         """
         path, source = change.target, change.source
-        if RUNTIME_FILE.search(path):
+        if RUNTIME_FILE.search(with_slashes(path)):
             return False
         OWN_FILES.settle()
         if change.operation is Operation.REMOVE:

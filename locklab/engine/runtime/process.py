@@ -147,6 +147,8 @@ class Thread(greenlet):
             return method(argument)
         finally:
             self._asyncio_state = _swap_asyncio_state(caller_state)
+            if self.process.after_step is not None:
+                self.process.after_step()
 
 
 def _swap_asyncio_state(state: tuple[Any, Any, Any]) -> tuple[Any, Any, Any]:
@@ -181,6 +183,7 @@ class Process:
         loop: the worker's current event loop, as in `asyncio.set_event_loop`.
         interrupted: whether Ctrl-C was pressed, even if the worker caught the exception.
         stopped_by: a checker error raised during the run, even if the worker caught it.
+        after_step: called outside the worker whenever one of its threads is suspended or ends.
         random: the worker's random generator, seeded from its name.
         me: the handle that is passed to the worker function.
         function: the function of the main thread.
@@ -207,6 +210,7 @@ class Process:
         self.clock_tracker: Callable[[Process, int, FrameType], float | None] | None = None
         self.interrupted = False
         self.stopped_by: Exception | None = None
+        self.after_step: Callable[[], None] | None = None
         self.now_ms = 0
         self.random = random.Random(f"labkit {name}")
         self.function, *self._thread_functions = (

@@ -35,7 +35,7 @@ from greenlet import getcurrent
 
 from locklab.engine.model.timestamps import start_s
 from locklab.engine.redis import private_apis
-from locklab.engine.runtime import dates, real_sockets, tasks, threads
+from locklab.engine.runtime import dates, tasks, threads
 from locklab.engine.runtime.patching import raise_if_internal, reporting_internal_errors
 from locklab.engine.runtime.process import Process
 
@@ -139,7 +139,6 @@ _PATCHES: list[tuple[Any, str, Replacement]] = [
     (asyncio, "all_tasks", tasks.all_tasks),
     (asyncio, "as_completed", tasks.as_completed),
     (asyncio, "sleep", tasks.sleep),
-    *real_sockets.PATCHES,
 ]
 
 
