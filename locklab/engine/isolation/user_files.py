@@ -18,6 +18,7 @@ from locklab.engine.isolation.exempt_files import (
     with_slashes,
 )
 from locklab.engine.isolation.own_files import OWN_FILES
+from locklab.engine.model.secret_values import spellings
 
 
 class UserFiles:
@@ -38,8 +39,9 @@ class UserFiles:
     def is_ignored(self, path: str) -> bool:
         path = with_slashes(path)
         return bool(RUNTIME_FILE.search(path)) or any(
-            fnmatchcase(path, pattern) or fnmatchcase(path, f"{pattern}/*")
+            fnmatchcase(name, pattern) or fnmatchcase(name, f"{pattern}/*")
             for pattern in self._ignored
+            for name in spellings(path, pattern)
         )
 
     def record(self, change: Change, written: set[str]) -> bool:

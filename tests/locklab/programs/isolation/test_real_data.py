@@ -217,7 +217,7 @@ Route::post('/orders', function () {
 @pytest.mark.parametrize("port", [25, 587, 1025])
 def test_the_advice_for_a_mail_server_is_to_log_the_emails(port):
     reason = Policy().rejection(Endpoint("127.0.0.1", port))
-    assert "looks like a mail server" in reason and "MAIL_MAILER=log" in reason
+    assert "looks like a mail server" in reason and "to a log" in reason
 
 
 @needs_seccomp
