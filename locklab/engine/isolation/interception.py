@@ -6,7 +6,9 @@ the setup and the stores, is never stopped.
 
 This protects against accidents. Known gaps: other extensions in C, `os.open` with `dir_fd`, writing
 to a raw descriptor, a pipe or a memory map that was opened outside the worker, and work that it
-hands to a real thread. An SQLite connection that was already open loses its own authorizer.
+hands to a real thread or to a greenlet of its own.
+
+An SQLite connection that was already open loses its own authorizer.
 """
 
 import builtins

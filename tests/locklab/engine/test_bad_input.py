@@ -115,8 +115,11 @@ def test_a_busy_machine_is_not_mistaken_for_a_spinning_worker(monkeypatch):
     """Only CPU time counts, so a worker that waits for the operating system is not stuck."""
     monkeypatch.setattr(process, "BUSY_LOOP_LIMIT_S", 0.2)
 
+    real_lock = threading.Lock()
+    real_lock.acquire()
+
     def waits(me):
-        subprocess.run([sys.executable, "-c", "import time; time.sleep(0.5)"], check=True)
+        real_lock.acquire(timeout=0.5)
         return me.redis.incr("n")
 
     assert replay(waits, "A", workers="A").pending["A"].value == 1

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from locklab import LabkitError, explore, process
+from locklab import LabkitError, process
 from locklab.engine.isolation.endpoints import Endpoint, parse_endpoints
 from locklab.programs.isolation import seccomp
 from locklab.programs.isolation.policy import Policy
@@ -183,12 +183,3 @@ def test_the_verdict_does_not_suggest_sql_when_it_was_given(address, tmp_path):
     )
     assert result.returncode == 2, result.stderr
     assert str(address) in result.stdout and "--sql" not in result.stdout
-
-
-def test_function_workers_are_not_sandboxed_as_the_guide_says(server, address):
-    def worker(me):
-        me.redis.incr("n")
-        socket.create_connection(address).close()
-
-    assert explore(worker, check=lambda lab: None, pauses=0).verdict == HOLDS
-    assert count_connections(server) > 2

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import psycopg
 import pytest
+from greenlet import greenlet
 
 from lockcourse.command.commands import main
 from locklab import LabkitError, replay
@@ -170,15 +171,18 @@ def test_an_endless_statement_times_out_with_the_server_state():
 def test_a_wait_for_another_programs_lock_is_reported():
     asked = []
 
+    def other_program():
+        sql = "SELECT datname FROM pg_database WHERE datname LIKE 'labkit%' ORDER BY oid"
+        with psycopg.connect(database_server().url) as connection:
+            names = [name for (name,) in connection.execute(sql).fetchall()]
+        for name in names:
+            url = psycopg.conninfo.make_conninfo(database_server().url, dbname=name)
+            asked.append(psycopg.connect(url))
+            asked[-1].execute("SELECT pg_advisory_lock(1)")
+
     def lock_it_first(me):
         if not asked:
-            sql = "SELECT datname FROM pg_database WHERE datname LIKE 'labkit%' ORDER BY oid"
-            with psycopg.connect(database_server().url) as connection:
-                names = [name for (name,) in connection.execute(sql).fetchall()]
-            for name in names:
-                url = psycopg.conninfo.make_conninfo(database_server().url, dbname=name)
-                asked.append(psycopg.connect(url))
-                asked[-1].execute("SELECT pg_advisory_lock(1)")
+            greenlet(other_program).switch()  # The worker itself may not connect.
         me.shared.db.execute("SELECT pg_advisory_lock(1)")
 
     with (
