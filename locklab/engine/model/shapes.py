@@ -33,6 +33,13 @@ from locklab.sql.value_use import copying_assignments
 DECIMAL = re.compile(r"\d+(?:\.\d+)?(?:[eE][-+]?\d+)?")
 _TIME = "\0"  # replaces a timestamp
 _DIGITS = re.compile(r"[0-9]+")
+#: The English words in a date or an age, as in "Mon, Jan 5, 9 am" and "a few seconds ago".
+_TIME_WORDS = re.compile(
+    r"\b(?:(?:an?|a few) )?(?:second|minute|hour|day|week|month|year)s?\b"
+    r"|\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)(?:[a-z]{0,3}day)?\b|\b(?:[ap]m|[AP]M)\b"
+    r"|\b(?:Jan(?:uary)?|Feb(?:ruary)?|Mar(?:ch)?|Apr(?:il)?|May|June?|July?|Aug(?:ust)?)\b"
+    r"|\b(?:Sep(?:tember)?|Oct(?:ober)?|Nov(?:ember)?|Dec(?:ember)?)\b"
+)
 _STRING_LITERAL = re.compile(r"'(?:[^'\\]|\\.|'')*'")
 
 
@@ -64,6 +71,11 @@ def without_digits(text: str) -> str:
 def without_numbers(text: str, placeholder: str = "0") -> str:
     """Mask every word that contains a digit, which includes most IDs and tokens."""
     return WORD_WITH_DIGIT.sub(placeholder, text)
+
+
+def without_numbers_or_dates(text: str) -> str:
+    """Also mask the words of a date or an age, which change although no deadline has passed."""
+    return _TIME_WORDS.sub("0", without_numbers(text))
 
 
 def without_values(text: str) -> str:

@@ -7,6 +7,7 @@ findings            the record of what a search has found, apart from its counte
 origins             where each doubt arose, for its report
 budgets             the pauses and injected faults that a schedule may still use
 solo                runs one worker alone, for serial runs, probes and experiments
+conduct             what a worker has done, for the experiments that compare two runs
 idle_workers        decides when a queue worker that never exits has finished
 polling             runs one worker ahead, to see whether it only repeats a loop
 waiters             recognizes a worker that only repeats its attempt to get a busy lock

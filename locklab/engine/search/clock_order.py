@@ -32,13 +32,13 @@ import re
 from collections.abc import Iterator, Sequence
 
 from locklab.engine.model import shapes
-from locklab.engine.model.commands import Command, Ended
+from locklab.engine.model.commands import Command, Pending
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.formatting import apply_display_names
-from locklab.engine.model.response import response_in
 from locklab.engine.model.shapes import command_text
 from locklab.engine.model.timestamps import as_text, find_timestamps
 from locklab.engine.model.value_guesses import IN_CLOSING_LINE
+from locklab.engine.search.conduct import Conduct
 from locklab.engine.search.deadline_discovery import reads_server_clock
 from locklab.engine.search.reply_tree import Node
 from locklab.engine.search.solo import Sleep, run_alone, until_error
@@ -109,7 +109,7 @@ def _gap_matters(space: StateSpace, order: Sequence[str]) -> bool:
         if any(map(reads_server_clock, commands)):  # it can be behind within one worker's run
             stores.takes_time = _writes_fine_time
         later = _run_in_order(space, order, gap_ms=1)
-        pairs = itertools.zip_longest(map(_behaviour, usual), map(_behaviour, later))
+        pairs = itertools.zip_longest(map(_reaction, usual), map(_reaction, later))
         return any(first != second for first, second in pairs)
     finally:
         stores.takes_time = previous
@@ -131,15 +131,15 @@ def _run_in_order(space: StateSpace, order: Sequence[str], gap_ms: int) -> Itera
                     break
 
 
-def _behaviour(node: Node) -> tuple[str, ...]:
-    """Describe a worker's last reply and what it does next, without times and tokens."""
-    texts = [_RESP_LENGTH.sub("", as_text(node.reply)) if isinstance(node.reply, bytes) else ""]
-    if isinstance(node.pending, Ended):
-        response = response_in(node.pending)
-        texts += [f"{response.status} {response.content}" if response else node.pending.text]
-        texts += node.pending.printed
-    return (
-        shapes.with_amounts(node.pending) if isinstance(node.pending, Command) else "",
-        *(IN_CLOSING_LINE.sub("", apply_display_names(text)) for text in texts),
-        *(event.name for event in node.events),
-    )
+def _reaction(node: Node) -> tuple[str, Conduct]:
+    """Return a worker's last reply and its conduct since then, without times and tokens."""
+    reply = _RESP_LENGTH.sub("", as_text(node.reply)) if isinstance(node.reply, bytes) else ""
+    return _mask(reply), Conduct.at(node, shape=_shape, mask=_mask)
+
+
+def _shape(action: Pending) -> str:
+    return shapes.with_amounts(action) if isinstance(action, Command) else ""
+
+
+def _mask(text: str) -> str:
+    return IN_CLOSING_LINE.sub("", apply_display_names(text))

@@ -30,6 +30,7 @@ from locklab.engine.model.contents import overlay
 from locklab.engine.model.start_time import is_usable_start, later_starts
 from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import DAY_S, StoredDeadlines, dates, start_s
+from locklab.engine.search.conduct import Conduct
 from locklab.engine.search.solo import Sleep, run_alone, until_error
 from locklab.engine.search.state_space import STORE_STATE, StateSpace
 from locklab.sql.intervals import intervals_s
@@ -95,7 +96,7 @@ class SqlDeadlines:
         """A worker may compare times only if it comes second, so each runs on every state."""
         stores, distinct = self._stores, {}
         for worker, state in itertools.product(self._workers, self._states):
-            for command, _ in self._run(worker, state, stores.now_ms(state))[0]:
+            for command in self._run(worker, state, stores.now_ms(state))[0]:
                 if command.statement and stores.reads_sql_clock(command):
                     uses_view = not command.statement.access.tables <= stores.table_names
                     if uses_view or compares_clock(command):
@@ -127,9 +128,8 @@ class SqlDeadlines:
     def _worker_changes(self, worker: str, state: int, known: StoredDeadlines) -> Iterator[int]:
         """Yield times at which a worker acts as it does at none of the known deadlines."""
 
-        def behavior(at_ms: int) -> Hashable:
-            replies, ending = self._run(worker, state, at_ms)
-            return ending, *((shapes.outline(sent), has_matched(reply)) for sent, reply in replies)
+        def behavior(at_ms: int) -> Conduct:
+            return self._run(worker, state, at_ms)[1]
 
         stops = list(itertools.islice(self._stops(state, known), _STEPS_MAX))
         delayed = _usable_after(stops[-1], (stops[0] + delay for delay in self._delays_ms))
@@ -154,22 +154,22 @@ class SqlDeadlines:
             state = self._stores.advance_time(state, next_ms).store_state
             yield next_ms
 
-    def _run_alone(
-        self, worker: str, state: int, at_ms: int
-    ) -> tuple[list[tuple[Command, bytes]], str]:
-        """Return each command of a worker that starts then with its reply, and how it ends."""
-        stores, replies, ending = self._stores, [], ""
+    def _run_alone(self, worker: str, state: int, at_ms: int) -> tuple[list[Command], Conduct]:
+        """Return the commands of a worker that starts then, and its conduct."""
+        stores, commands, outlines, last = self._stores, [], [], None
         with until_error():
             if at_ms > stores.now_ms(state):
                 state = stores.advance_time(state, at_ms).store_state
             for step in run_alone(
                 self._space, worker, state, limit=_STEPS_MAX, sleep=Sleep.UNTIL_EXPIRY
             ):
-                ending = shapes.without_numbers(str(step.ended))
+                last = step.node
                 if command := step.command:
                     reply = stores.request(step.before[STORE_STATE], command).reply
-                    replies.append((command, reply if isinstance(reply, bytes) else b""))
-        return replies, ending
+                    matched = has_matched(reply if isinstance(reply, bytes) else b"")
+                    commands.append(command)
+                    outlines.append((shapes.outline(command), matched))
+        return commands, Conduct.until(last, outlines, mask=shapes.without_numbers_or_dates)
 
 
 def _usable_after(now_ms: int, times_ms: Iterable[int]) -> list[int]:

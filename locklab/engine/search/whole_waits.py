@@ -58,9 +58,10 @@ def find_stalls(space: StateSpace, steps_max: int) -> Stalls:
 
     @functools.cache
     def retries(worker: str, store_state: int) -> bool:
+        is_retrying = False
         with until_error():
-            return _retries(run(worker, store_state, local=tree.start[worker]))
-        return False
+            is_retrying = _retries(run(worker, store_state, local=tree.start[worker]))
+        return is_retrying
 
     solo_runs: dict[str, list[SoloStep]] = {}
     for holder in space.worker_names:

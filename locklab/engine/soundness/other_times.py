@@ -8,7 +8,7 @@ Three probes share this experiment. Each chooses its own times, and looks for so
     timed_work     around those, and later   a write that no schedule made   another search
 
 Refilling a cache is not new work. It is recognized by its effect: the worker stores the very value
-that has just expired, with a new TTL, and ends and prints as it did before.
+that has just expired, with a new TTL, and the rest of its `Conduct` stays the same.
 """
 
 from __future__ import annotations
@@ -20,7 +20,9 @@ from locklab.engine.invariants.incidental import moves_timestamp
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.records import Record
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.model import shapes
 from locklab.engine.model.timestamps import start_s
+from locklab.engine.search.conduct import Conduct
 
 
 class RunAt:
@@ -51,7 +53,7 @@ class RunAt:
         """Return the writes that do more than move a timestamp or refill a cache."""
         serial, run = self._serial, self._run
         writes = [write for write in self.writes() if not moves_timestamp(write)]
-        if run is None or not _has_same_outcome(run, serial.run_alone(run.worker, serial.start)):
+        if run is None or _outcome(run) != _outcome(serial.run_alone(run.worker, serial.start)):
             return writes
         expiries = self._changes(serial.start, self._start)
         expired = {each.record.location: each.record for each in expiries}
@@ -66,14 +68,9 @@ def virtual_ms(unix_time_s: int) -> int:
     return (unix_time_s - start_s()) * 1_000
 
 
-def _has_same_outcome(run: SoloRun, other: SoloRun | None) -> bool:
-    """Whether two runs end in the same way, print the same, and report the same events."""
-    if other is None or (run.ended, run.ended.printed) != (other.ended, other.ended.printed):
-        return False
-    first, second = (
-        [event.name for event in each.events if event.name != "note"] for each in (run, other)
-    )
-    return first == second
+def _outcome(run: SoloRun | None) -> Conduct | None:
+    """Return a run's conduct without its commands, which are judged by what they write."""
+    return Conduct.of((), run.events, run.ended, mask=shapes.without_times) if run else None
 
 
 def _is_refill(write: Write, expired: Mapping[Location, Record]) -> bool:

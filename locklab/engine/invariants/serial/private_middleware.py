@@ -40,6 +40,7 @@ from locklab.engine.invariants.serial.serializability import SerialExecutions, S
 from locklab.engine.invariants.serial.sessions import may_outdate_message
 from locklab.engine.model.commands import Command
 from locklab.engine.model.external import external_programs, has_request
+from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.middleware import READS, Middleware, Recording, Separation, Signature
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import response_in
@@ -47,6 +48,7 @@ from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.timestamps import as_text, dates, start_s
 from locklab.engine.model.trace import Trace, step_of
 from locklab.engine.model.transitions import Transition, stored_names, touched_names
+from locklab.engine.search.conduct import Conduct
 from locklab.engine.search.state_space import StateSpace
 from locklab.sql.tokens import Kind
 
@@ -295,10 +297,9 @@ def _commands(run: SoloRun, without: Iterable[Recording] = ()) -> list[Command]:
     return commands
 
 
-def _conduct(run: SoloRun | None, private: Iterable[Recording]) -> object:
-    """Return what a worker sends and answers. Its headers would show the throttle's count."""
+def _conduct(run: SoloRun | None, private: Iterable[Recording]) -> Conduct | None:
+    """Return a run's conduct without the middleware's own commands."""
     if run is None:
         return None
-    response = response_in(run.ended)
-    ending = (response.status, response.location, response.body) if response else str(run.ended)
-    return [command.argvs for command in _commands(run, without=private)], ending
+    commands = (command.argvs for command in _commands(run, without=private))
+    return Conduct.of(commands, run.events, run.ended, mask=apply_display_names)
