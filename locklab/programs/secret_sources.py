@@ -135,7 +135,7 @@ def _collect_from_url(name: str, text: str, public: Container[str] = ()) -> None
 def _env_files(words: Iterable[str]) -> Iterator[Path]:
     """Look here, and beside and above each file in the command, such as public/index.php."""
     paths = (Path(word).absolute() for word in words if os.path.exists(word))
-    folders = [Path.cwd(), *(folder for path in paths for folder in (path, *path.parents[:2]))]
+    folders = [Path(), *(folder for path in paths for folder in (path, *path.parents[:2]))]
     for folder in dict.fromkeys(folders):
         for file in (folder / ".env", *sorted(folder.glob(".env.*"))):
             if os.path.isfile(file) and file.suffix not in _TEMPLATE_SUFFIXES:

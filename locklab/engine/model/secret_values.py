@@ -23,11 +23,11 @@ from locklab.engine.model.secret_names import is_ordinary
 LABEL_PREFIX = "masked-"
 #: Secrets are indexed by this many characters at each end. A shorter piece is not recognized.
 _MIN_PIECE = 4
+_MIN_MIDDLE = 6
 #: From this length, a secret that is more than a word also counts inside a longer word.
 _MIN_UNMISTAKABLE = 8
-_ELLIPSIS = re.compile(r"\.\.\.|…")
-#: In a printed line, "#" replaces what looks like a time or a token, and so a part of a secret.
-_CUT = re.compile(f"{_ELLIPSIS.pattern}|#")
+#: An ellipsis, or the "#" that replaces a word with a digit in a printed line.
+_CUT = re.compile(r"\.\.\.|…|#")
 #: A quotation or a line of output can end at a limit without an ellipsis.
 _END = re.compile(r"""["']|$""", re.MULTILINE)
 #: A cut can leave this much of an escape such as \u00e9.
@@ -185,9 +185,9 @@ def _endings(text: str) -> Iterator[Found]:
 
 def _middles(text: str) -> Iterator[Found]:
     """Find the secrets that have lost both ends, as in an excerpt."""
-    for before, after in pairwise(_ELLIPSIS.finditer(text)):
+    for before, after in pairwise(_CUT.finditer(text)):
         middle = _ESCAPE_START.sub("", text[before.end() : after.start()])
-        for piece in filter(_is_unmistakable, _after_broken_escape(middle)):
+        for piece in (each for each in _after_broken_escape(middle) if len(each) >= _MIN_MIDDLE):
             if secret := next((_secrets[each] for each in _secrets if piece in each), None):
                 yield Found(before.end(), after.start(), secret)
 
