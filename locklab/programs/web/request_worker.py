@@ -32,6 +32,7 @@ from locklab.programs.call_stacks import capture
 from locklab.programs.child_process import ChildProcess
 from locklab.programs.closing_output import ClosingOutput
 from locklab.programs.controller import Controller
+from locklab.programs.secret_sources import collect_for_request
 from locklab.programs.web.application import Application, parse_application
 from locklab.programs.web.private_state import PrivateState, sender_of
 from locklab.programs.web.request_controller import Conversation, RequestController
@@ -217,8 +218,9 @@ def request(
         raise LabkitError(
             "Checking a request needs Linux. Run Lock Lab in its container or in WSL."
         )
-    application, parsed = parse_application(app), parse_request(text)
     preparatory = [before] if isinstance(before, str) else before
+    collect_for_request([text, *preparatory])
+    application, parsed = parse_application(app), parse_request(text)
     for each in preparatory:
         parse_request(each)
     return build_worker(partial(RequestWorker, application, parsed, preparatory), options)
