@@ -258,6 +258,8 @@ def replay(
     start: Start | None = None,
     partial: bool = False,
     private_middleware: bool = False,
+    allow_connect: Sequence[str] = (),
+    ignore_files: Sequence[str] = (),
 ) -> Trace:
     """Run exactly the steps of a schedule, and return the trace.
 
@@ -283,12 +285,23 @@ def replay(
         start: the date and time at which the virtual clock starts; see `explore`.
         partial: accept a schedule that ends before all workers have finished.
         private_middleware: leave out the steps of the session and the throttle; see `explore`.
+        allow_connect, ignore_files: the real servers and files that workers may use; see `explore`.
 
     Raises:
         ScheduleError: if a step is not enabled, or the schedule ends too early.
     """
     program = Program(
-        worker, workers, setup, check, lag, evict, deadline, start, private_middleware
+        worker,
+        workers,
+        setup,
+        check,
+        lag,
+        evict,
+        deadline,
+        start,
+        private_middleware,
+        allow_connect,
+        ignore_files,
     )
     steps = Schedule.parse(schedule)
     try:
@@ -321,6 +334,8 @@ def simulate(
     setup: Setup | None = None,
     check: Check | Iterable[Check] | None = None,
     moves_max: int = 1_000,
+    allow_connect: Sequence[str] = (),
+    ignore_files: Sequence[str] = (),
 ) -> Trace:
     """Run the workers once, with a strategy choosing each step, and return the trace.
 
@@ -341,9 +356,12 @@ def simulate(
         pause: `(worker, after_step, seconds)` pauses that worker after its first `after_step`
             steps.
         moves_max: the maximum number of steps.
+        allow_connect, ignore_files: the real servers and files that workers may use; see `explore`.
     """
     choose = strategy or earliest(pause)
-    program = Program(worker, workers, setup, check)
+    program = Program(
+        worker, workers, setup, check, allow_connect=allow_connect, ignore_files=ignore_files
+    )
     if pause is not None and pause[0] not in program.workers:
         raise LabkitError(f"pause={pause}: there is no worker {pause[0]}.")
     with executing(program, moves.FAULTS if strategy else ()) as execution:

@@ -232,6 +232,11 @@ class TestFiles:
         with pytest.raises(NotModelled, match=BLOCKED):
             run(catching(lambda: os.remove("data/ledger.csv")))
 
+    def test_the_printed_replay_has_the_options(self):
+        worker = catching(lambda: write("data/ledger.csv", "w"))
+        assert "ignore_files=['data']" in replay(worker, "A B", ignore_files="data").call
+        assert simulate(worker, ignore_files=["data"]).complete
+
     def test_the_cleanup_of_a_discarded_run_is_stopped(self):
         def worker(me):
             try:
