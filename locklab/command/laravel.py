@@ -4,19 +4,18 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from locklab.command.explore_options import Options
 from locklab.command.signals import enforce_time_limit
 from locklab.command.workers import sends_requests, split_names
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.redis.versions import REDIS_7
 from locklab.programs.isolation import seccomp
 from locklab.programs.laravel.login import Login
 from locklab.programs.laravel.project import Settings, is_project, read_settings
-from locklab.programs.setup_commands import SetupCommands
+from locklab.programs.setup_commands import output_of
 from locklab.stores.load_progress import notify
 from locklab.stores.mysql import installation
 from locklab.stores.mysql import server as mysql_server
@@ -46,8 +45,9 @@ def with_defaults(options: Options) -> Options:
             "Without protection, a migration could reach your real database, so Lock Lab runs "
             "none on its own. Give --app, --dialect and --setup yourself."
         )
+    run = partial(output_of, allow_connect=options.allow_connect, ignore_files=options.ignore_file)
     with enforce_time_limit("The settings of the application were still being read"):
-        settings = read_settings(Path.cwd(), lambda command: _output_of(command, options))
+        settings = read_settings(Path.cwd(), run)
     if settings.sessions == "cookie":  # A wrong flash message would pass.
         raise LabkitError(
             "SESSION_DRIVER is cookie, so Lock Lab cannot compare what the users are told. Put "
@@ -67,21 +67,6 @@ def with_defaults(options: Options) -> Options:
         words.insert(1, f"--dialect {chosen.dialect}")
     notify(f"Laravel: {' '.join(words)} (cache: {settings.cache}, sessions: {settings.sessions})")
     return chosen
-
-
-def _output_of(command: str, options: Options) -> Sequence[str]:
-    commands = SetupCommands(
-        [command],
-        has_database=False,  # That would override the setting to be read.
-        redis_version=REDIS_7,
-        real_time=options.real_time,
-        allow_connect=options.allow_connect,
-        seed=options.seed,
-        http={},
-        ignore_files=options.ignore_file,
-    )
-    commands.apply(lambda _: b"-ERR Redis is not available while the settings are read\r\n")
-    return commands.last_lines
 
 
 def _dialect(settings: Settings, has_sql: bool) -> str | None:

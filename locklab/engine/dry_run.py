@@ -32,6 +32,7 @@ from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.solo import Sleep, run_alone
 from locklab.engine.search.state_space import PASS_TIME, STORE_STATE, StateSpace
 from locklab.engine.soundness import real_clock
+from locklab.engine.soundness.failing_workers import task_doubt
 from locklab.engine.soundness.gaps import find_gaps, with_database_hint
 from locklab.engine.soundness.unserved_requests import describe_unserved
 
@@ -170,6 +171,8 @@ class DryRun:
                 run.steps.append(step_of(len(run.steps) + 1, step.transition))
             run.events += step.events
             run.store_state, run.ended = step.store_state, step.ended
+        tasks = (event.task for event in run.events if event.task)
+        self.obstacles += (task_doubt(run.worker, task) for task in tasks if task.error)
         if run.ended is None and len(run.steps) == self._step_limit:
             self._add_problem(
                 f"Worker {run.worker} had not finished after {self._step_limit:,} steps. Make "

@@ -13,7 +13,7 @@ final class VoucherRaceTest extends TestCase
     {
         // Inherit nothing else: phpunit.xml turns off the sessions, locks and queues to be checked.
         $env = ['PATH' => getenv('PATH'), 'HOME' => getenv('HOME')];
-        $env += ['CACHE_STORE' => 'redis', 'MAIL_MAILER' => 'log'];
+        $env += ['CACHE_STORE' => 'redis'];
         $command = ['locklab', 'explore', ...$arguments];
         $output = [1 => ['pipe', 'w'], 2 => ['redirect', 1]];
         $process = proc_open($command, $output, $pipes, dirname(__DIR__), $env);

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 from enum import Enum, auto
-from typing import Any
+from typing import Any, NamedTuple
 
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.log import Email
@@ -16,6 +16,19 @@ class Output(Enum):
     TEXT = auto()  # prints "Report built"
 
 
+class ScheduledTask(NamedTuple):
+    """A task that a worker's scheduler has run.
+
+    Attributes:
+        number: its position in the schedule, because two tasks may have the same `command`.
+        error: why it failed, or "" if it succeeded.
+    """
+
+    number: int
+    command: str
+    error: str
+
+
 @dataclass(frozen=True, slots=True)
 class Event:
     """A worker action other than a command, such as entering a critical section or logging.
@@ -23,6 +36,7 @@ class Event:
     An `implied` event follows from the step's command, so traces do not repeat it. A `printed`
     event is a note that comes from a call of `print`. A note with an `output` stands for something
     that the worker produced outside the stores. If that is an email, `email` has its parts.
+    A note with a `task` says how that has ended.
     """
 
     name: str
@@ -32,6 +46,7 @@ class Event:
     printed: bool = field(default=False, repr=False)
     output: Output | None = field(default=None, repr=False)
     email: Email | None = field(default=None, repr=False, compare=False)
+    task: ScheduledTask | None = field(default=None, repr=False, compare=False)
 
     def __getitem__(self, detail: str) -> Any:
         for name, value in self.details:

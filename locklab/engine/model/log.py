@@ -7,6 +7,8 @@ from typing import NamedTuple
 
 #: Takes the place of a file's name for the lines that a request's server prints.
 SERVER_OUTPUT = ""
+#: Takes the place of a file's name for the emails that the checker keeps from being sent.
+CAPTURED_EMAILS = "captured-emails"
 
 
 class LogLine(NamedTuple):

@@ -1,6 +1,13 @@
-"""What only Laravel applications need. The PHP files run in the sandbox, and change no file.
+"""What only Laravel applications need. The PHP files run in the sandbox.
 
 project          finds the application, and reads its settings with `settings.php`
+connection       chooses its database connection from those settings
 login            logs a user in by ID with `login.php`
-application.php  creates the application for both, without starting it
+application.php  creates the application for these two scripts, without starting it
+hooks            loads `packages.php` into the application, and with it the next three
+file_cache.php   gives it a private file cache
+mail.php         captures its emails
+scheduler.php    logs how its scheduled tasks end
+task_log         reads that log
+scheduler        recognizes a worker that runs the scheduler
 """

@@ -1,5 +1,5 @@
 <?php
-// Prints the settings that a check depends on, as one line of JSON. No service provider is started,
+// Prints the settings that a check depends on, as JSON. No service provider is started,
 // because some query the database, which does not exist yet.
 use Illuminate\Foundation\Bootstrap\LoadConfiguration;
 use Illuminate\Foundation\Bootstrap\LoadEnvironmentVariables;
@@ -8,11 +8,23 @@ use Illuminate\Support\ConfigurationUrlParser;
 $app = require __DIR__ . '/application.php';
 $app->bootstrapWith([LoadEnvironmentVariables::class, LoadConfiguration::class]);
 
-$connection = config('database.connections.' . config('database.default'), []);
-$database = (new ConfigurationUrlParser())->parseConfiguration($connection);
-echo "\n", json_encode([
+$parser = new ConfigurationUrlParser();
+$connections = [];
+foreach (array_filter(config('database.connections', []), 'is_array') as $name => $connection) {
+    $parsed = $parser->parseConfiguration($connection);
+    $connections[$name] = [
+        // The check's DATABASE_URL would make even the connection "sqlite" look like its own.
+        'driver' => $connection['driver'] ?? $parsed['driver'] ?? null,
+        'database' => $parsed['write']['database'] ?? $parsed['database'] ?? null,
+    ];
+}
+$database = $parser->parseConfiguration(config('database.connections.' . config('database.default'), []));
+$settings = json_encode([
     'database' => $database['driver'] ?? config('database.default') ?? '',
     'cache' => config('cache.stores.' . config('cache.default') . '.driver') ?? 'null',
     'sessions' => config('session.driver') ?? 'null',
     'has_seeder' => class_exists('Database\Seeders\DatabaseSeeder') || class_exists('DatabaseSeeder'),
-]), "\n";
+    'connection' => config('database.default') ?? '',
+    'connections' => (object) $connections,
+]);
+echo "\nlabkit settings ", chunk_split($settings, 1000, "\n"); // A longer line would be cut off.

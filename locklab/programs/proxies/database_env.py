@@ -5,8 +5,10 @@ They cover the conventions of common frameworks, so most programs need no config
 
 from __future__ import annotations
 
+#: Stands for the name of the check's database, which differs in every search.
+OWN_DATABASE = "$DB_DATABASE"
 _HOST, _USER, _PASSWORD = "127.0.0.1", "root", "secret"
-#: For each protocol, Laravel's driver name and the prefixes of the database's own variables.
+#: For each protocol, PDO's driver name and the prefixes of the database's own variables.
 _CONVENTIONS = {"mysql": ("mysql", ["MYSQL_"]), "postgresql": ("pgsql", ["PG", "POSTGRES_"])}
 
 
@@ -14,6 +16,7 @@ def database_environment(protocol: str, database: str, port: int) -> dict[str, s
     """Return the variables for a proxy on `port`. The proxy accepts any user and password.
 
     Laravel reads the DB_* variables. Symfony and django-environ read DATABASE_URL.
+    `laravel.connection` replaces DB_CONNECTION for a Laravel application.
     """
     driver, prefixes = _CONVENTIONS[protocol]
     settings = {

@@ -75,9 +75,11 @@ class Proxy(SqlProxy):
     """Serves one MySQL connection.
 
     Args:
-        ask, session, store, rejections: see `SqlProxy`.
+        ask, session, store, rejections, databases: see `SqlProxy`.
         metadata: runs the statements that access no rows on a real server, outside the schedule.
     """
+
+    _metadata: MetadataConnection
 
     def __init__(
         self,
@@ -86,8 +88,9 @@ class Proxy(SqlProxy):
         store: str,
         metadata: MetadataConnection,
         rejections: list[Rejection],
+        databases: set[str] | None = None,
     ) -> None:
-        super().__init__(ask, session, store, rejections)
+        super().__init__(ask, session, store, rejections, databases)
         self._metadata = metadata
         self._client: ClientSettings | None = None  # the session settings; None until the login
         self._initial_client = ClientSettings()  # restored by COM_RESET_CONNECTION
@@ -179,6 +182,7 @@ class Proxy(SqlProxy):
                 ),
             )
         self._multi_statements = bool(flags & CLIENT.MULTI_STATEMENTS)
+        self._database = _initial_database(packet, flags)
         setting = self._metadata.collation(collation_id)
         _, self._client = self._metadata.set(
             ClientSettings(flags & _RESULT_AFFECTING_FLAGS), setting
@@ -197,8 +201,11 @@ class Proxy(SqlProxy):
         return handler(self, packet[1:])
 
     def _ok(self, payload: bytes) -> Packets:
-        """Return an OK packet. This also serves USE, since every name means the same database."""
         return (protocol.ok_packet(self._status),)
+
+    def _init_db(self, name: bytes) -> Packets:
+        self._database = name.decode(errors="replace")
+        return self._ok(b"")
 
     def _set_option(self, payload: bytes) -> Packets:
         self._multi_statements = payload == _MYSQL_OPTION_MULTI_STATEMENTS_ON
@@ -291,7 +298,8 @@ class Proxy(SqlProxy):
         if statement.verb == "SET" and not values:
             return self._set(statement.text)
         if statement.verb == "USE":
-            return self._ok(b"")
+            name = "".join(token.text for token in statement.tokens[1:])
+            return self._init_db(name.strip('`";').encode())
         if statement.is_exactly("commit", "rollback") and not self._status & IN_TRANSACTION:
             self._next_transaction = {}
             return self._ok(b"")
@@ -403,7 +411,7 @@ class Proxy(SqlProxy):
     _HANDLERS: ClassVar[dict[int, Callable[[Proxy, bytes], Packets]]] = {
         COMMAND.COM_QUERY: _query,
         COMMAND.COM_PING: _ok,
-        COMMAND.COM_INIT_DB: _ok,
+        COMMAND.COM_INIT_DB: _init_db,
         COMMAND.COM_SET_OPTION: _set_option,
         COMMAND.COM_QUIT: _quit,
         COM_RESET_CONNECTION: _reset,
@@ -413,6 +421,16 @@ class Proxy(SqlProxy):
         COMMAND.COM_STMT_RESET: _stmt_reset,
         COMMAND.COM_STMT_CLOSE: _stmt_close,
     }
+
+
+def _initial_database(login: bytes, flags: int) -> str:
+    """Return the database that a HandshakeResponse41 packet names, or ""."""
+    if not flags & CLIENT.CONNECT_WITH_DB:
+        return ""
+    _user, _, rest = login[32:].partition(b"\0")  # after the flags, the collation and a filler
+    packet = MysqlPacket(rest, "utf-8")
+    packet.read_length_coded_string()  # the password's hash
+    return str(packet.read_all().partition(b"\0")[0].decode(errors="replace"))
 
 
 def _decode_parameters(prepared: PreparedStatement, data: bytes) -> Iterator[Any]:

@@ -78,9 +78,11 @@ class Proxy(SqlProxy):
     """Serves one PostgreSQL connection.
 
     Args:
-        ask, session, store, rejections: see `SqlProxy`.
+        ask, session, store, rejections, databases: see `SqlProxy`.
         metadata: runs the statements that access no rows on a real server, outside the schedule.
     """
+
+    _metadata: MetadataConnection
 
     def __init__(
         self,
@@ -89,8 +91,9 @@ class Proxy(SqlProxy):
         store: str,
         metadata: MetadataConnection,
         rejections: list[Rejection],
+        databases: set[str] | None = None,
     ) -> None:
-        super().__init__(ask, session, store, rejections)
+        super().__init__(ask, session, store, rejections, databases)
         self._metadata = metadata
         self._startup_done = False
         self._ignore_till_sync = False  # set by an error in the extended query protocol
@@ -147,7 +150,9 @@ class Proxy(SqlProxy):
             return b""
         self._startup_done = True
         fields = startup_packet[4:].rstrip(b"\0").decode().split("\0")
-        for sql in startup_settings(dict(zip(fields[::2], fields[1::2], strict=False))):
+        parameters = dict(zip(fields[::2], fields[1::2], strict=False))
+        self._database = parameters.get("database") or parameters.get("user", "")
+        for sql in startup_settings(parameters):
             self._client = self._metadata.set(self._client, sql, ())[1]
         reported = self._metadata.parameter_statuses(self._client)
         return b"".join(

@@ -6,12 +6,17 @@ Subclasses parse the wire protocol and decide which statements need a step.
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command, Lost, SendCommand
 from locklab.engine.model.rejections import Rejection, sql_rejection
+from locklab.programs.proxies.database_env import OWN_DATABASE
 from locklab.sql import Statement
 from locklab.stores.sql_commands import command
+
+if TYPE_CHECKING:
+    from locklab.stores.mysql.metadata import MetadataConnection as MySQL
+    from locklab.stores.postgresql.metadata import MetadataConnection as PostgreSQL
 
 
 class SqlProxy:
@@ -22,6 +27,8 @@ class SqlProxy:
         session: the connection's name, such as "A1".
         store: the database's name in `lab.shared`.
         rejections: collects the statements that the server rejects outside a step.
+        databases: collects the names of the databases whose tables the program means to use. Every
+            name leads to the check's only database.
 
     Attributes:
         closed: whether the client has ended the session.
@@ -29,12 +36,20 @@ class SqlProxy:
     """
 
     closed = holds_session_lock = False
+    _metadata: MySQL | PostgreSQL
 
     def __init__(
-        self, ask: SendCommand, session: str, store: str, rejections: list[Rejection]
+        self,
+        ask: SendCommand,
+        session: str,
+        store: str,
+        rejections: list[Rejection],
+        databases: set[str] | None,
     ) -> None:
         self._ask, self._session, self._store = ask, session, store
         self._rejections = rejections
+        self._databases = set() if databases is None else databases
+        self._database = ""  # the name that the client has chosen
         self._buffer = b""
         self._last_statement = self._last_lock_request = ""
 
@@ -60,6 +75,14 @@ class SqlProxy:
         rejection = sql_rejection(statement, reply)
         if rejection is not None and rejection not in self._rejections:
             self._rejections.append(rejection)
+        if rejection is not None:
+            self._record_database(statement)
+
+    def _record_database(self, statement: Statement) -> None:
+        """Merely connecting does not count, and neither does reading a catalog."""
+        tables = [name for name in statement.access.tables if not name.startswith("pg_")]
+        if tables and self._database not in ("", "information_schema"):
+            self._databases.add(self._database.replace(self._metadata.schema, OWN_DATABASE))
 
     def _request_reply(
         self,
@@ -89,6 +112,7 @@ class SqlProxy:
             text=display_text or request.text,
         )
         self._last_statement = str(request)
+        self._record_database(statement)
         if any(name == "get_lock" or "advisory_lock" in name for name in statement.functions):
             self._last_lock_request = self._last_statement
         reply = self._ask(request)

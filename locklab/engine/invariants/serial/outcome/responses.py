@@ -35,7 +35,7 @@ from typing import NamedTuple
 from locklab.engine.invariants.serial.serializability import SerialResult
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.emails import parse_emails
-from locklab.engine.model.log import SERVER_OUTPUT, Log
+from locklab.engine.model.log import CAPTURED_EMAILS, SERVER_OUTPUT, Log
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
@@ -203,6 +203,11 @@ def _email_files(endings: Endings) -> Iterator[str | None]:
 
 
 def _advice(file: str | None) -> str:
+    if file == CAPTURED_EMAILS:
+        return (
+            "Lock Lab has captured the program's emails as a log. Fix the race that repeats, loses "
+            f"or changes one. If that is harmless, add {option('ignore_files', repr(file))}."
+        )
     if file is None:
         place, switch = "the program's output", option("output", '"ignore"')
     elif file == SERVER_OUTPUT:
