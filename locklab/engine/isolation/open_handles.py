@@ -62,7 +62,7 @@ def path_of(descriptor: int) -> str:
     return ""
 
 
-def _connection_types(base: type) -> Iterator[type]:
+def _connection_types(base: type[sqlite3.Connection]) -> Iterator[type]:
     if not base.__module__.startswith("locklab."):
         yield base
         for subclass in base.__subclasses__():

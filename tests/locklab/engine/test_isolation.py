@@ -22,6 +22,7 @@ import redis
 from locklab import LabkitError, NotModelled, explore, process, replay, serializable, simulate
 from locklab.engine.run_once import run_once
 from locklab.stores import sqlite
+from locklab.stores.postgresql.server import database_server
 from tests.requirements import linux_only
 
 HOLDS = "holds within bounds"
@@ -114,6 +115,16 @@ class TestServers:
         with server.accept()[0] as accepted:
             assert accepted.recv(100) == b"test"
 
+    @pytest.mark.server
+    @pytest.mark.needs("postgresql")
+    @pytest.mark.slow
+    def test_a_psycopg_connection_from_before_the_search_sends_nothing(self):
+        with psycopg.connect(database_server().url, autocommit=True) as database:
+            database.execute("CREATE TEMPORARY TABLE orders (item TEXT)")
+            result = search(lambda: database.execute("INSERT INTO orders VALUES ('book')"))
+            assert "called psycopg.Connection.execute()" in result.undecided
+            assert database.execute("SELECT * FROM orders").fetchall() == []
+
     def test_an_allowed_server_is_reached_but_rules_out_a_pass(self, server):
         host, port = server.getsockname()
 
@@ -193,6 +204,7 @@ class TestFiles:
 
         def setup(lab):
             opened.append(sqlite3.connect("dev.db"))
+            sell(opened[-1])  # The worker's statement is now in the connection's cache.
 
         def count():
             return opened[-1].execute("SELECT count(*) FROM orders").fetchone()[0]
@@ -200,7 +212,7 @@ class TestFiles:
         assert BLOCKED in search(lambda: sell(opened[-1]), setup=setup).undecided
         assert_passes(count)
         sell(opened[-1])
-        assert count() == 1
+        assert count() == len(opened) + 1
         for database in opened:
             database.close()
 

@@ -300,6 +300,31 @@ file_put_contents("store/$id", $visits + 1);
         assert_holds("POST /visit", app="index.php", before="GET /", check="final:total=2")
         assert os.listdir("store") == []
 
+    @pytest.mark.needs("current-php", "virtual-time")
+    def test_laravel_gets_a_file_cache_of_its_own(self, run, monkeypatch, current_php_on_path):
+        monkeypatch.chdir(shutil.copytree(ROOT / "examples/laravel-app", "shop"))
+        monkeypatch.setenv("CACHE_STORE", "file")
+        Path("routes/console.php").write_text("""<?php
+use Illuminate\\Support\\Facades\\{Artisan, Cache, Redis};
+Artisan::command('fill', fn () => (int) !Cache::putMany(['vat' => 19, 'token' => 'only copy']));
+Artisan::command('seed', function () {
+    return (int) (Cache::has('token') || !Cache::flush() || !Cache::forever('vat', 99));
+});
+Artisan::command('sell', function () {
+    Redis::incrby('tax', Cache::get('vat'));
+    Cache::forever('sold', true);
+});""")
+        subprocess.run(["php", "artisan", "fill"], check=True)
+        cache = Path("storage/framework/cache")
+        before = {path: path.is_file() and path.read_bytes() for path in cache.rglob("*")}
+
+        options = "--setup", "php artisan seed", "--check", "final:tax=198"
+        code, output = run("php artisan sell", *options)
+        assert code == 2 and "between runs: storage/framework/cache/data/" in output, output
+        code, output = run("php artisan sell", *options, "--ignore-file", str(cache))
+        assert code == 0, output
+        assert {path: path.is_file() and path.read_bytes() for path in cache.rglob("*")} == before
+
     def test_a_file_call_that_cannot_be_read_is_refused(self, monkeypatch):
         def deny(call):
             raise PermissionError
