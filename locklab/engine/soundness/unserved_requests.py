@@ -20,7 +20,9 @@ from locklab.engine.invariants.name_guesses import (
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model import resp
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.external import external_programs
 from locklab.engine.model.response import Response, describe_clock, likely_cause, response_in
+from locklab.engine.model.verdict import Reason
 from locklab.engine.search.state_space import StateSpace
 
 _NOT_ROUTED = {404, 405, 419}
@@ -44,13 +46,19 @@ def reject_unserved_requests(space: StateSpace, has_violation: bool) -> None:
     serial = SerialExecutions(space, may_idle=False)
     for worker in sorted(senders):
         alone = serial.run_alone(worker, serial.start)
-        if alone is None or not describe_unserved([alone]):
+        if alone is None or not describe_unserved([alone]) or _uses_second_database(space):
             continue
         results = serial.results(serial.worker_names)
         runs = [alone, *(run for each in results for run in each.runs if run.worker == worker)]
         problem = describe_unserved(runs)
         if problem and (not has_violation or all(map(_is_broken, _responses(runs)))):
             raise LabkitError(f"In every serial run, worker {worker} {problem}")
+
+
+def _uses_second_database(space: StateSpace) -> bool:
+    """Its tables are then missing through no fault of the request, and the verdict says why."""
+    doubts = (each.unchecked for each in external_programs(space.reply_tree.workers.values()))
+    return any(doubt and doubt.reason is Reason.SECOND_DATABASE for doubt in doubts)
 
 
 def describe_unserved(runs: Sequence[SoloRun]) -> str | None:

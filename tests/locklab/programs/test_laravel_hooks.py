@@ -93,16 +93,26 @@ def test_the_default_connection_is_kept_if_it_speaks_the_protocol(
 
 
 @pytest.mark.needs("mariadb")
-def test_the_setup_and_the_workers_use_that_connection_and_no_other(shop):
+def test_the_setup_and_the_workers_use_that_connection(shop):
     (shop / ".env").write_text("DB_CONNECTION=main\n")
     (shop / "schema.sql").write_text("CREATE TABLE seats (id SERIAL PRIMARY KEY, seat INT);")
-    book = "DB::getName() === 'main' or exit(9); DB::%s('seats')->insert(['seat' => 7]);"
     options = "php artisan work", "--sql=schema.sql", "--dialect=mariadb"
-    define(shop, book % "table")
+    define(shop, "DB::getName() === 'main' or exit(9); DB::table('seats')->insert(['seat' => 7]);")
     report = explore(*options, "--setup=php artisan work")
     assert "PASSED" in report and "READ COMMITTED" in report, report
-    define(shop, book % "connection('ledger')->table")
-    assert 'uses two databases, "$DB_DATABASE" and "ledger"' in explore(*options)
+
+
+@pytest.mark.needs("mariadb")
+def test_a_request_that_uses_only_another_database_is_undecided(shop):
+    (shop / "schema.sql").write_text("CREATE TABLE seats (id SERIAL PRIMARY KEY, seat INT);")
+    route = "Route::post('/credit', fn () => DB::connection('ledger')->table('entries')->count());"
+    (shop / "routes/api.php").write_text(FACADES + route)
+    report = explore(
+        "POST /api/credit", "--app=public/index.php", "--sql=schema.sql", "--dialect=mariadb"
+    )
+    assert report.startswith(
+        'UNDECIDED: The program uses two databases, "$DB_DATABASE" and "ledger"'
+    ), report
 
 
 def test_an_email_of_a_scheduled_command_is_captured_and_no_cache_file_changes(shop):
