@@ -101,9 +101,9 @@ class ExternalProgram(Protocol):
     def cookies(self, name: str) -> Sequence[str]:
         """Return the values of the cookies that a request got from its preparatory requests."""
 
+    @abstractmethod
     def occasion(self, name: str) -> Occasion | None:
         """Return what starts this worker, if it is known that others may share it."""
-        return None
 
     @abstractmethod
     def use_middleware(self, separation: Separation) -> None:

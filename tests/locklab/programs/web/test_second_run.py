@@ -123,3 +123,27 @@ def test_a_column_counts_if_the_first_click_has_written_it(check, sql, start):
     """
     options = "--sql", "schema.sql", "--dialect", "mariadb"
     assert check(code, *DOUBLE_CLICK, *options).startswith(start)
+
+
+def test_a_task_that_runs_on_both_servers_is_undecided(check):
+    report = check(COUNT, "php index.php schedule:run")
+    assert report.startswith("UNDECIDED: A second server's scheduler repeats the change to paid.")
+    assert "Add onOneServer()" in report and "add --accept repeat:schedule:run." in report
+
+
+@pytest.mark.repeat
+@pytest.mark.parametrize(
+    ("second", "start"),
+    [
+        ("sh -c 'sleep 5; php index.php schedule:run'", "UNDECIDED: A second server"),
+        ("php index.php restock", "PASSED"),
+    ],
+)
+def test_only_another_scheduler_is_a_second_server(check, second, start):
+    assert check(COUNT, "A=php index.php schedule:run", f"B={second}").startswith(start)
+
+
+def test_the_next_minute_is_another_occasion(check):
+    code = f"if ($r->setnx('ran:' . date('H:i'), 1)) {{ {COUNT} }}"
+    later = "B=sh -c 'sleep 60; php index.php schedule:run'"
+    assert check(code, "A=php index.php schedule:run", later).startswith("PASSED")
