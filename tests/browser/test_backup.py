@@ -6,7 +6,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.saved.recordings import recorded
+from tests.saved.recordings import distinct, recorded
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 CELL = "locklab:code:00-start-here:cell-12"
@@ -101,9 +101,13 @@ def test_the_file_that_a_release_exported_restores_its_storage(start, commit):
     assert stored(page).keys() == release["storage"].keys() | release["job"]["storage"].keys()
 
 
-@pytest.mark.parametrize("commit", recorded("reviews"))
+REVIEWS = {commit: one["website"]["six-questions"] for commit, one in recorded("reviews").items()}
+UNDATED = {commit: json.loads(one["export"]) | {"exported": ""} for commit, one in REVIEWS.items()}
+
+
+@pytest.mark.parametrize("commit", distinct(UNDATED))
 def test_the_file_that_a_release_exported_restores_its_lock_review(start, commit):
-    review, page = recorded("reviews")[commit]["website"]["six-questions"], start({})
+    review, page = REVIEWS[commit], start({})
     assert import_(page, review["export"]).startswith("Added ")
     assert stored(page) == review["storage"]
 

@@ -486,6 +486,7 @@ def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter, st
     expect(page.get_by_role("dialog")).to_have_count(0)
 
 
+@pytest.mark.repeat
 def test_run_all_continues_after_an_error_in_a_folded_answer(page, open_chapter):
     cells = [
         new_code_cell("import labkit  # predict()"),

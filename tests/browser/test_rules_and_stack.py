@@ -76,6 +76,7 @@ def test_the_stack_is_not_guessed_and_a_patterns_link_has_it(visit: Visit) -> No
     assert "stack_framework=laravel" in page.url
 
 
+@pytest.mark.repeat
 def test_a_phone_shows_the_verdict_on_the_first_screen(visit: Visit) -> None:
     page = visit()
     page.set_viewport_size({"width": 375, "height": 667})

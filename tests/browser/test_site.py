@@ -382,6 +382,7 @@ def test_old_catalogue_links_are_redirected(visit):
     page.wait_for_url("**/faults.html#F04")
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(("button", "begin"), [("SVG", b"<svg "), ("PNG", b"\x89PNG")])
 def test_one_button_saves_the_picture_and_offers_its_caption(visit, button, begin):
     page = visit("cases/F04.html#AAtBA")

@@ -57,6 +57,7 @@ each_job = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.sample(3)
 @each_job
 def test_a_failover(name, server):
     """In Python, the client has none of the library notes' options."""
@@ -76,6 +77,7 @@ def test_timeouts_count_towards_the_deadline(name, server):
         assert outcome.error and outcome.seconds <= 1
 
 
+@pytest.mark.sample(3)
 @each_job
 def test_an_outage(name, server):
     @contextmanager

@@ -43,7 +43,7 @@ def test_the_locks_of_snippets_are_recognized():
             assert bool(match) == names_a_lock(snippet.source), recipe.id
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.repeat(portable=True)
 def test_results_have_one_step_where_they_name_a_lock():
     step = strings()["laravel_locks"]["text"]
     for path in (path for recipe in catalogue().recipes for path in paths(recipe)):

@@ -123,7 +123,7 @@ def assert_same_advice(inputs):
     assert_same(javascript, python, inputs)
 
 
-@pytest.mark.parametrize("count", [40, pytest.param(200, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.repeat)])
 def test_questions_results_denials_and_records(count):
     inputs = [current_answers(seed) for seed in range(2 * count)]
     inputs += [check(old_answers(seed))[0] for seed in range(count)]
@@ -222,9 +222,11 @@ def test_old_records_are_opened_and_saved_alike():
     assert_same_records(sources)
 
 
-def test_records_of_recipes_are_opened_and_saved_alike():
-    drafts = [Draft() for _ in catalogue().recipes]
-    for draft, recipe in zip(drafts, catalogue().recipes, strict=True):
+@pytest.mark.parametrize("step", [10, pytest.param(1, marks=pytest.mark.repeat)])
+def test_records_of_recipes_are_opened_and_saved_alike(step):
+    recipes = list(catalogue().recipes)[::step]
+    drafts = [Draft() for _ in recipes]
+    for draft, recipe in zip(drafts, recipes, strict=True):
         draft.answers = next(paths(recipe))
     records = [json.loads(draft.record("pr").json) for draft in drafts]
     outdated = [one | {"result": other["result"]} for one, other in pairwise(records)]

@@ -59,6 +59,7 @@ def test_warnings_and_the_teams_own_words_are_not_folded(form: str) -> None:
     assert "\n\n[Checklist answers](" in rest.split("</details>")[1]
 
 
+@pytest.mark.sample(12)
 @pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_only_the_steps_and_the_code_are_folded(recipe: str) -> None:

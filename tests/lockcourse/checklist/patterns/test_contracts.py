@@ -128,6 +128,7 @@ def throw():
     raise CodeError("RuntimeError", "The callback failed.")
 
 
+@pytest.mark.sample(30)
 @each_case()
 def test_a_callback_that_returns_a_failure_counts_as_failed(pattern, case, language, database):
     answers = {"release", "delete", *scenario(pattern).get("FALSE_IS_VALID", ())}
@@ -175,7 +176,7 @@ def fill_required_column(worker):
     worker.sql = lambda text: sql(re.sub("^INSERT", "INSERT /*+ SET_VAR(sql_mode='') */", text))
 
 
-@pytest.mark.sample(20)
+@pytest.mark.sample(6)
 @each_case(lambda code, language: own_tables(code.schema))
 def test_on_ordinary_tables(pattern, case, language, database):
     """Only a function that inserts a row may lack a column, and it must fail before any effect."""
@@ -204,7 +205,7 @@ def test_on_ordinary_tables(pattern, case, language, database):
             assert all(after == before for before, after in refusals), refusals
 
 
-@pytest.mark.sample(20)
+@pytest.mark.sample(6)
 @each_case(lambda code, language: code.schema and language == "laravel", ci_language="laravel")
 def test_after_an_idle_disconnect(pattern, case, language, database):
     """MySQL closes the connection of a queue worker that has been idle for `wait_timeout`."""

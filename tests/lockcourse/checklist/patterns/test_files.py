@@ -78,6 +78,7 @@ def test_rendered_python_has_no_undefined_or_unused_names(tmp_path):
     subprocess.run(command, cwd=tmp_path, check=True)
 
 
+@pytest.mark.sample(10)
 @each_pattern
 @pytest.mark.needs("php")
 def test_stored_php_is_valid(pattern):
@@ -85,7 +86,7 @@ def test_stored_php_is_valid(pattern):
         subprocess.run(["php", "-n", "-l", file], check=True)
 
 
-@pytest.mark.sample(8)
+@pytest.mark.sample(3)
 @each_pattern
 @pytest.mark.needs("php")
 def test_php_qualifies_global_classes(pattern):

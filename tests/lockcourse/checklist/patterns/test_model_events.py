@@ -101,6 +101,7 @@ def each_listing():
                     yield pytest.param(pattern, variant, cases, language, id=name, marks=marks)
 
 
+@pytest.mark.sample(4)
 @pytest.mark.parametrize("pattern, variant, cases, language", list(each_listing()))
 def test_skipped_events_are_declared(pattern, variant, cases, language):
     silent = {table for case in cases for table in silently_written_tables(pattern, case, language)}

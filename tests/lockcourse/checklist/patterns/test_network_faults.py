@@ -64,6 +64,7 @@ SQL_RUNS = [
 each_run = "pattern, case, language, database"
 
 
+@pytest.mark.sample(6)
 @pytest.mark.parametrize(each_run, REDIS_RUNS)
 def test_late_redis_reply(pattern, case, language, database):
     with RedisTimeoutLab(pattern, case, language, database) as lab:

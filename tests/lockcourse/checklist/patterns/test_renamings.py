@@ -61,7 +61,7 @@ def test_every_noun_is_used_and_no_two_identifiers_merge(fix):
             assert {word for word in renamed if renamed.count(word) > 1} == set(), language
 
 
-@pytest.mark.sample(10)
+@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "fix, language, database",

@@ -50,14 +50,12 @@ def sweep_marks(pattern, case, stack):
 
 
 def mutants():
-    """CI runs the first mutant of each listing."""
+    """CI runs one mutant of each pattern, which shows that the pattern's scenario can fail."""
     for pattern in selected_patterns():
-        seen = set()
         for index, mutant in enumerate(scenario(pattern)["MUTANTS"]):
             database = mutant.database or databases(pattern)[-1]
             marks = [*requirements(mutant.language, database), pytest.mark.slow]
-            marks += repeat_unless(mutant.language not in seen)
-            seen.add(mutant.language)
+            marks += repeat_unless(index == 0)
             name = f"{pattern}-{mutant.language}-{index}"
             yield pytest.param(pattern, mutant, database, id=name, marks=marks)
 
@@ -127,7 +125,7 @@ def test_mutant_fails(pattern, mutant, database):
                 lab.check_schedules()
 
 
-@pytest.mark.sample(12)
+@pytest.mark.sample(4)
 @pytest.mark.parametrize("pattern, database", TIMELINES)
 def test_naive_code_fails_and_timeline_is_current(pattern, database):
     recorded = timelines.record(pattern, database)

@@ -58,9 +58,8 @@ def broken_rules(text):
         yield "max_retries is what stops a failing task."
 
 
-@pytest.mark.parametrize(
-    "framework", ["laravel", "django", pytest.param("python", marks=pytest.mark.repeat)]
-)
+@pytest.mark.sample(1)
+@pytest.mark.parametrize("framework", ["laravel", "django", "python"])
 def test_no_screen_removes_the_limit_on_failures(framework):
     texts = {
         str(path): first_screen_text(result_view(path | {"stack_framework": framework}))

@@ -27,8 +27,8 @@ RACES = {
 }
 #: Their reports name no pattern, because the trace fits several or the lock's library has the fix.
 WITHOUT_ADVICE = {"cache-stampede", "double-submit", "lock-expires", "oauth-refresh", "two-editors"}
-#: A Redis lock and a unique index. CI runs the others without a search, in the neighbouring files.
-SEARCHED_IN_CI = {"cache-stampede", "find-or-create"}
+#: CI runs the others without a search, in the neighbouring files.
+SEARCHED_IN_CI = {"cache-stampede"}
 
 
 def check(application, name, database):
@@ -71,7 +71,7 @@ def test_the_check_holds_after_the_change(name, database, tmp_path):
     check(Application(tmp_path, name), name, database).expect("holds")
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "name", [name for name, change in pull_requests().items() if "/migrations/" in change.diff]
 )

@@ -46,6 +46,7 @@ same([204, [3, 150]], [$deliver('evt_b'), $state()]);
 """
 
 
+@pytest.mark.sample(1)
 @on_each(also_in_ci=["mariadb", "postgresql"])
 def test_only_a_committed_credit_uses_up_an_id(tmp_path, database):
     Application(tmp_path, "webhook-twice").run(CASES, database)

@@ -124,6 +124,7 @@ def spend(steps: str):
     return worker, "SELECT total < 0 FROM orders"
 
 
+@pytest.mark.sample(2)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "program, recipe, answer",
