@@ -116,13 +116,11 @@ def test_a_request_that_uses_only_another_database_is_undecided(shop):
 
 
 def test_an_email_of_a_scheduled_command_is_captured_and_no_cache_file_changes(shop):
-    define(
-        shop, RACE % f"{SEND}; Mail::getSymfonyTransport()->stop()", "$schedule->command('work');"
-    )
+    define(shop, RACE % SEND, "$schedule->command('work');")
     subprocess.run(["php", "artisan", "--version"], check=True, capture_output=True)
     caches = {path: path.read_bytes() for path in shop.glob("bootstrap/cache/*.php")}
     report = explore(SCHEDULER)
-    assert report.startswith(TWICE) and "fails" not in report, report
+    assert report.startswith(TWICE), report
     assert caches and caches == {path: path.read_bytes() for path in caches}
 
 
@@ -189,8 +187,8 @@ def test_a_notification_still_writes_its_row(shop):
 
 
 @pytest.mark.repeat
-def test_a_setup_can_clear_the_caches_and_then_send_email(shop):
-    define(shop, f"Cache::increment('sold'); {SEND};")
+def test_a_setup_can_clear_the_caches_and_then_use_its_smtp_transport(shop):
+    define(shop, f"Cache::increment('sold'); {SEND}; Mail::getSymfonyTransport()->stop();")
     setup = "sh -c 'php artisan clear-compiled; php artisan package:discover; php artisan work'"
     report = explore("php artisan work", "--setup", setup)
     assert report.startswith("PASSED"), report
