@@ -110,12 +110,9 @@ def _repeated_writes(
 ) -> Iterator[Violation]:
     """Yield the business data that both runs change, unless it ends as after the first alone."""
     writes = list(writes_between(*map(serial.contents, (serial.start, first.store_state))))
-    middleware = {name for e in serial.space.store_states.middleware.found for name in e.written}
     for difference in serial.comparison.differences(second.store_state, first.store_state):
         record = difference.record
-        if may_be_middleware(record) or record.location[0] in middleware:
-            continue
-        if not (repeat := _describe_repeat(difference, writes)):
+        if may_be_middleware(record) or not (repeat := _describe_repeat(difference, writes)):
             continue
         logs = [] if is_history(record) else [record]  # A history may be a ledger.
         if not leave_out(logs, is_log, serial.space.findings, "a second run may add to it again"):

@@ -13,7 +13,7 @@ UPDATE = "$redis->get('settings'); $redis->set('settings', $encrypt());"
 @pytest.fixture
 def check(php):
     def run(code, invariant=serializable_outcome, **options):
-        worker = php(f"{ENCRYPT} $redis->incr('saves'); {code}")
+        worker = php(f"{ENCRYPT} {code} $redis->incr('saves');")
         return explore(worker, check=invariant, pauses=0, **options)
 
     return run
@@ -23,7 +23,8 @@ def test_overwriting_an_unseen_change_is_undecided_until_it_is_accepted(check):
     doubt = check(UPDATE).cause
     assert doubt.reason == "unreadable_overwritten"
     assert doubt.retry_with == {"accept": ("overwrite:settings",)}
-    assert [step.command.split()[0] for step in doubt.trace.steps][-2:] == ["SET", "SET"]
+    verbs = [step.command.split()[0] for step in doubt.trace.steps]
+    assert verbs[:2] == ["GET", "GET"]
     assert check(UPDATE, accept="overwrite:settings").verdict == "holds within bounds"
 
 
@@ -36,6 +37,14 @@ def test_overwriting_an_unseen_change_is_undecided_until_it_is_accepted(check):
                 $redis->get('settings');
             } while (!$redis->multi()->set('settings', $encrypt())->exec());""",
             id="retried",
+        ),
+        pytest.param(
+            f"""$redis->setnx('lock', $name) or exit(1);
+            {UPDATE}
+            $redis->set('settings', $encrypt());
+            $redis->del('lock');""",
+            id="own-value",
+            marks=pytest.mark.repeat,
         ),
         pytest.param("$redis->set('settings', $encrypt());", id="never-read"),
         pytest.param(
