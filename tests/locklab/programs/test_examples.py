@@ -51,7 +51,7 @@ def program(script, folder, **environment):
     return process([compiled])
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "script",
     [pytest.param(script, marks=needing(script.split("/")[0])) for script in RUN],

@@ -91,6 +91,7 @@ def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_
     assert_prints_its_report(name, tmp_path)
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 def test_the_expired_lease_takes_at_most_forty_runs(tmp_path, current_php_on_path):
     script = command_with("voucher-lock.php").rstrip() + " --json --first"

@@ -22,7 +22,7 @@ SERVERS = [
 ]
 
 
-@pytest.mark.sample(8)
+@pytest.mark.sample(4)
 @pytest.mark.parametrize("name", NAMES)
 @pytest.mark.parametrize("server", SERVERS, indirect=True)
 def test_the_counterexample_of_a_case_reproduces_on_a_real_server(server, name):

@@ -38,7 +38,7 @@ def next_workers(space, *schedule):
 @pytest.mark.parametrize(
     "product",
     [
-        pytest.param(mariadb, marks=pytest.mark.needs("mariadb")),
+        pytest.param(mariadb, marks=[pytest.mark.needs("mariadb"), pytest.mark.repeat]),
         pytest.param(postgres, marks=pytest.mark.needs("postgresql")),
     ],
 )
