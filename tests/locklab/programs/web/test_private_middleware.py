@@ -100,6 +100,7 @@ SESSION = "PASSED within bounds. Not checked: the session."
 THROTTLE = "PASSED within bounds. Not checked: whether `throttle` enforces its limit."
 PASSED = "PASSED: the invariant holds"
 DOUBLE_CLICK = "AB=GET /form"
+EACH_CLICK_COUNTS = "--accept=repeat:/add"
 LOCKED = "return locked(add(...)) ?: back()->with('error', 'Please wait.');"
 ATOMIC = "Redis::incrby('total', 10); return 'Added';"
 
@@ -139,9 +140,9 @@ def check(*options, before="GET /form", pauses=0):
     return " ".join(result.stdout.split())
 
 
-def test_a_refusal_passes_with_no_option_although_it_overwrites_the_flash_message(laravel):
+def test_a_refusal_passes_although_it_overwrites_the_flash_message(laravel):
     laravel("return locked(add(...)) ?: back()->withErrors('Please wait.');", limit="60,1")
-    report = check(before=DOUBLE_CLICK)
+    report = check(EACH_CLICK_COUNTS, before=DOUBLE_CLICK)
     assert report.startswith(THROTTLE) and "which flash message stays" in report, report
 
 
@@ -149,8 +150,8 @@ def test_a_flash_message_that_may_claim_success_needs_an_option(laravel):
     laravel(LOCKED)
     doubt = check(before=DOUBLE_CLICK)
     assert doubt.startswith("UNDECIDED") and 'add --output "compare"' in doubt, doubt
-    assert check("--output=compare", before=DOUBLE_CLICK).startswith(PASSED)
-    report = check(OPTION, before=DOUBLE_CLICK)
+    assert check("--output=compare", EACH_CLICK_COUNTS, before=DOUBLE_CLICK).startswith(PASSED)
+    report = check(OPTION, EACH_CLICK_COUNTS, before=DOUBLE_CLICK)
     assert report.startswith(SESSION) and "Please wait." in report, report
 
 
