@@ -20,6 +20,7 @@ import pytest
 import redis
 
 from locklab import LabkitError, NotModelled, explore, process, replay, serializable, simulate
+from locklab.engine.isolation.open_handles import OpenHandles
 from locklab.engine.run_once import run_once
 from locklab.stores import sqlite
 from locklab.stores.postgresql.server import database_server
@@ -233,7 +234,8 @@ class TestFiles:
         assert contents() == before
 
     def test_a_missing_file_is_the_workers_own_error(self):
-        assert search(lambda: write("missing/file", "w")).verdict == HOLDS
+        trace = replay(lambda me: write("missing/file", "w"), "", workers="A")
+        assert isinstance(trace.pending["A"].error, FileNotFoundError)
 
     @pytest.mark.parametrize(
         "run",
@@ -298,15 +300,14 @@ class TestWhatNeedsNoOption:
 
         assert_passes(read)
 
-    def test_our_own_database_keeps_its_rules(self):
-        def setup(lab):
-            lab.shared.db = sqlite("CREATE TABLE item (stock INT)")
-            write("clicks.log", "a")  # This makes the checker look for open databases again.
-
-        def worker(me):
-            me.shared.db.execute("INSERT INTO item VALUES (random())")
-
-        assert "random" in explore(worker, setup=setup, check=serializable).undecided
+    def test_our_own_database_is_not_taken_for_the_users(self):
+        with (
+            contextlib.closing(sqlite("CREATE TABLE item (stock INT)").store()),
+            contextlib.closing(sqlite3.connect("dev.db")),
+        ):
+            _, databases = OpenHandles().find()
+        names = {Path(path).name for path in databases.values()}
+        assert "dev.db" in names and "db" not in names
 
 
 def test_invalid_options_are_rejected():
