@@ -19,7 +19,7 @@ from locklab.engine.model.commands import Command
 from locklab.engine.model.secret_names import is_secret_column, is_secret_field, is_secret_variable
 from locklab.engine.model.secret_values import remember
 from locklab.programs.web.syntax import parse_request
-from locklab.sql.access import bind
+from locklab.sql.access import Assignment, Comparison, bind
 from locklab.stores.rows import remember_secrets
 from locklab.stores.sql_commands import program_parameters
 
@@ -85,7 +85,8 @@ def collect_from_statement(command: Command) -> None:
     statement = command.statement
     if statement and any(is_secret_column("", name) for name in statement.names):
         access, parameters = statement.access, program_parameters(command.argvs[0])
-        for each in (*access.conditions, *access.assignments, *access.inserted_values):
+        uses: list[Comparison | Assignment] = [*access.conditions, *access.assignments]
+        for each in [*uses, *access.inserted_values]:
             remember_secrets(access.target or "", each.column, [bind(each.value, parameters)])
 
 

@@ -62,7 +62,7 @@ def _decoded(reading: Reading, escape: re.Pattern[str], decode: Callable[[str], 
     text, offsets = reading
     if not escape.search(text):
         return reading
-    parts, origins, end = [], list[int](), 0
+    parts, origins, end = list[str](), list[int](), 0
     for match in escape.finditer(text):
         characters = decode(match[0])
         parts += text[end : match.start()], characters

@@ -13,7 +13,7 @@ So the start or the end of a secret counts too, if the text is cut there.
 import functools
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -72,12 +72,14 @@ def remember(source: str, value: str) -> None:
     _by_start[value[:_MIN_PIECE]].append(secret)
     _by_end[value[-_MIN_PIECE:]].append(secret)
     _find.cache_clear()
+    _containing.cache_clear()
 
 
 def forget_all() -> None:
     for each in (_secrets, _by_start, _by_end, _names, _counts):
         each.clear()
     _find.cache_clear()
+    _containing.cache_clear()
 
 
 def label(secret: Secret) -> str:
@@ -137,15 +139,19 @@ def _find(text: str, with_pieces: bool = True) -> tuple[Found, ...]:
     return tuple(merged)
 
 
-def _starts(text: str) -> Iterator[tuple[int, list[Secret]]]:
-    """Yield each position at which secrets may start, with those secrets."""
-    for start in range(len(text)):
-        if candidates := _by_start.get(text[start : start + _MIN_PIECE]):
-            yield start, candidates
+def _look_up(text: str, index: Mapping[str, list[Secret]]) -> Iterator[tuple[int, list[Secret]]]:
+    """Yield each position at which the text has a key of the index, with that key's secrets."""
+    keys: Iterable[str] = index
+    if len(index) > len(text):  # A table can have thousands of secrets.
+        keys = sorted(index.keys() & {text[at : at + _MIN_PIECE] for at in range(len(text))})
+    for key in keys:
+        position = -1
+        while (position := text.find(key, position + 1)) >= 0:
+            yield position, index[key]
 
 
 def _whole(text: str) -> Iterator[Found]:
-    for start, candidates in _starts(text):
+    for start, candidates in _look_up(text, _by_start):
         for secret in (each for each in candidates if text.startswith(each.value, start)):
             end = start + len(secret.value)
             neighbours = text[start - 1 : start] + text[end : end + 1]
@@ -160,7 +166,7 @@ def _is_unmistakable(text: str) -> bool:
 
 def _beginnings(text: str) -> Iterator[Found]:
     """Find the secrets whose end was cut off."""
-    for start, candidates in _starts(text):
+    for start, candidates in _look_up(text, _by_start):
         first = start + _MIN_PIECE
         limit = first + max(len(each.value) for each in candidates) + _ESCAPE_REST
         ends = {}
@@ -175,21 +181,29 @@ def _beginnings(text: str) -> Iterator[Found]:
 
 def _endings(text: str) -> Iterator[Found]:
     """Find the secrets whose start was cut off."""
-    cuts = [cut.end() for cut in _CUT.finditer(text)]
-    for end in range(len(text) + 1) if cuts else ():
-        for secret in _by_end.get(text[end - _MIN_PIECE : end], ()):
-            for start in cuts:
-                if secret.value.endswith(_after_broken_escape(text[start:end])):
-                    yield Found(start, end, secret)
+    for position, candidates in _look_up(text, _by_end):
+        end = position + _MIN_PIECE
+        for secret in candidates:
+            earliest = max(end - len(secret.value) - _ESCAPE_REST - len("..."), 0)
+            for cut in _CUT.finditer(text, earliest, position):
+                if secret.value.endswith(_after_broken_escape(text[cut.end() : end])):
+                    yield Found(cut.end(), end, secret)
 
 
 def _middles(text: str) -> Iterator[Found]:
     """Find the secrets that have lost both ends, as in an excerpt."""
     for before, after in pairwise(_CUT.finditer(text)):
-        middle = _ESCAPE_START.sub("", text[before.end() : after.start()])
-        for piece in (each for each in _after_broken_escape(middle) if len(each) >= _MIN_MIDDLE):
-            if secret := next((_secrets[each] for each in _secrets if piece in each), None):
-                yield Found(before.end(), after.start(), secret)
+        if secret := _containing(text[before.end() : after.start()]):
+            yield Found(before.end(), after.start(), secret)
+
+
+@functools.lru_cache(maxsize=4096)
+def _containing(middle: str) -> Secret | None:
+    values = "\0".join(_secrets)
+    for piece in _after_broken_escape(_ESCAPE_START.sub("", middle)):
+        if len(piece) >= _MIN_MIDDLE and piece in values:
+            return next((secret for value, secret in _secrets.items() if piece in value), None)
+    return None
 
 
 def _after_broken_escape(piece: str) -> tuple[str, ...]:
