@@ -13,6 +13,7 @@ import pytest
 from locklab.engine.model import secret_values
 from locklab.programs.isolation import seccomp
 from locklab.programs.secret_sources import collect_from_statement
+from locklab.stores.rows import remember_secrets_of
 from tests.php_stacks import UNUSED_PHP_EXTENSIONS
 from tests.tiers import needs_of
 
@@ -83,6 +84,7 @@ def forget_secrets() -> Iterator[None]:
     yield
     secret_values.forget_all()
     collect_from_statement.cache_clear()
+    remember_secrets_of.cache_clear()
 
 
 @pytest.fixture(autouse=True)

@@ -1,7 +1,7 @@
 """Collect the secrets that a program can see, so that no report shows them.
 
 They come from the environment, `.env` files, the command line, requests and SQL statements.
-`stores.seed_rows` adds those in the stored rows.
+`stores.server_store` adds those in the stored rows.
 """
 
 import base64

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
@@ -52,6 +53,12 @@ def remember_secrets(table: str, column: str, values: Iterable[Any]) -> None:
         text = value.decode(errors="backslashreplace") if isinstance(value, bytes) else value
         if isinstance(text, str) and not has_display_name(text):
             remember(column, text)
+
+
+@functools.lru_cache(maxsize=64)  # Most states share their tables, which can be large.
+def remember_secrets_of(table: Table) -> None:
+    for position, column in enumerate(table.columns, 1):
+        remember_secrets(table.name, column, (row[position] for row in table.rows))
 
 
 def row_key(table: Table, row: Row) -> str:

@@ -11,13 +11,11 @@ from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from functools import cache, cached_property, partial
 from itertools import accumulate, chain, filterfalse
-from operator import itemgetter
 from typing import Any
 
 from locklab.engine.model.contents import LayeredContents, Page
 from locklab.engine.model.store import Contents, Key, index_by_name
-from locklab.stores import external_use
-from locklab.stores.rows import Row, Table, remember_secrets, row_contents, row_key
+from locklab.stores.rows import Row, Table, row_contents, row_key
 
 #: The smallest tables stay out of the seed, up to this many rows in total.
 _OVERLAY_ROWS = 100
@@ -56,7 +54,6 @@ class Baseline:
         self._versions = {table: table for table in self.tables}
         self._initial_rows = cache(lambda name: {row: row for row in self._seeded[name].rows})
         self._changes = cache(self._find_changes)
-        self._remember_secrets = cache(_remember_secrets)
         self._entries: defaultdict[Table, dict[Row, tuple[str, Key]]] = defaultdict(dict)
 
     def share(self, table: Table) -> Table:
@@ -69,8 +66,6 @@ class Baseline:
 
     def contents(self, tables: Sequence[Table]) -> Contents:
         """Return all rows of a state by name."""
-        for table in tables if external_use.is_active() else ():
-            self._remember_secrets(table)
         if not self._seeded:
             return index_by_name(chain.from_iterable(map(self._row_contents, tables)))
         dropped = self._seeded.keys() - {table.name for table in tables}
@@ -103,11 +98,6 @@ class Baseline:
             for side in (table, initial)
         )
         return added, set(removed)
-
-
-def _remember_secrets(table: Table) -> None:
-    for position, column in enumerate(table.columns, 1):
-        remember_secrets(table.name, column, map(itemgetter(position), table.rows))
 
 
 def _without(known: Container[Row], rows: Iterable[Row]) -> tuple[Row, ...]:
