@@ -29,6 +29,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from http import HTTPStatus
 from itertools import chain, product
 
@@ -298,8 +299,14 @@ def _commands(run: SoloRun, without: Iterable[Recording] = ()) -> list[Command]:
 
 
 def _conduct(run: SoloRun | None, private: Iterable[Recording]) -> Conduct | None:
-    """Return a run's conduct without the middleware's own commands."""
+    """Return a run's conduct without the middleware's own commands, and without its flash message.
+
+    `may_outdate_message` judges the messages instead.
+    """
     if run is None:
         return None
+    ended = run.ended
+    if response := response_in(ended):
+        ended = replace(ended, value=replace(response, saved_session=None))
     commands = (command.argvs for command in _commands(run, without=private))
-    return Conduct.of(commands, run.events, run.ended, mask=apply_display_names)
+    return Conduct.of(commands, run.events, ended, mask=apply_display_names)
