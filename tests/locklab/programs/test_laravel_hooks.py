@@ -215,7 +215,7 @@ def test_a_task_that_crashes_before_any_connection_is_named(shop):
 def test_a_scheduled_command_may_fail_because_the_work_is_done(shop):
     define(
         shop,
-        "return Cache::add('done', 1, 60) && Cache::increment('runs') ? 0 : 1;",
+        "return Cache::add('done', 1, 60) && app('redis')->incr('runs') ? 0 : 1;",
         "$schedule->command('work');",
     )
     report = explore(SCHEDULER)
