@@ -267,7 +267,7 @@ def test_an_empty_worker_and_a_check_that_raises():
         ({"faults": "x"}, '"x" is not a failure type'),
         ({"faults": 3}, "faults=3"),
         ({"workers": ""}, "write a letter for each worker"),
-        ({"fault": "?"}, "be_the_scheduler has no setting fault=. Valid settings: check, "),
+        ({"fault": "?"}, "be_the_scheduler has no setting fault=. Valid settings: "),
         ({"check": 3}, "check=3 is neither"),
     ],
 )

@@ -13,7 +13,7 @@ Known gap: a value of less than 88 characters is taken for a random token, so it
 """
 
 import re
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Container, Iterator
 from dataclasses import replace
 from functools import reduce
 from itertools import product
@@ -23,9 +23,11 @@ from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.ownership import delivered_replies
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.records import Record
+from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition
+from locklab.engine.model.verdict import Doubt, Reason
 
 #: Base64 or hexadecimal text that is longer than a usual token or digest.
 _MIN_LENGTH = 88
@@ -92,8 +94,27 @@ def _overwrites(step: Transition, received: Container[tuple[str, Label]]) -> Ite
                 yield Overwrite(stored.worker, place, column, (stored.worker, gone) in received)
 
 
-def overwrites_in(steps: Iterable[Transition]) -> frozenset[Overwrite]:
-    return reduce(Unreadable.after, steps, Unreadable()).overwrites
+def record_blind_overwrites(serial: SerialExecutions, memory: Unreadable, elapsed_ms: int) -> None:
+    """Doubt a pass in which a worker replaces a value unseen that it reads in a serial run."""
+    ignored = serial.comparison.ignored
+    blind = {
+        (each.worker, each.place)
+        for each in memory.overwrites
+        if not each.has_read
+        if not (ignored.covers(each.record) or ignored.covers_column(each.record, each.column))
+    }
+    if not blind:
+        return
+    informed = {
+        (each.worker, each.place)
+        for result in serial.results(serial.worker_names, elapsed_ms)
+        for each in reduce(Unreadable.after, result.steps, Unreadable()).overwrites
+        if each.has_read
+    }
+    serial.space.findings.add_conditions(
+        Doubt(Reason.UNREADABLE_OVERWRITTEN, {"worker": worker, "subject": place})
+        for worker, place in sorted(blind & informed)
+    )
 
 
 def values_in(contents: Contents, name: str, column: str = "") -> set[Label]:
