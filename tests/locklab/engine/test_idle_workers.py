@@ -25,7 +25,7 @@ class Program(contextlib.nullcontext):
     has_database = has_stubs = may_stay_idle = shares_memory = False
     process_starts = 0
     changed_files = MappingProxyType({})
-    reseeded = find_clock_call = use_middleware = lambda *_: None
+    reseeded = find_clock_call = use_middleware = occasion = lambda *_: None
 
     def __init__(self, function):
         super().__init__()
