@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.programs.laravel.connection import Connection, find_connection
+from locklab.programs.proxies.database_env import OWN_DATABASE
 
 
 class DatabaseNames:
@@ -28,10 +29,16 @@ class DatabaseNames:
     ) -> None:
         self._command, self._environment, self._run = command, environment, run
         self._connections: dict[str, Connection] = {}
+        self._own: set[str] = set()
         self.used: set[str] = set()
 
-    def environment(self, protocol: str) -> dict[str, str]:
-        """Return the variables that choose the program's default connection, if it has one."""
+    def environment(self, protocol: str, database: str) -> dict[str, str]:
+        """Return the variables that choose the program's default connection, if it has one.
+
+        Args:
+            database: the name that this run is given. It differs in every search.
+        """
+        self._own.add(database)
         if protocol not in self._connections:
             connection = find_connection(self._command, self._environment, protocol, self._run)
             self._connections[protocol] = connection
@@ -39,6 +46,9 @@ class DatabaseNames:
 
     def doubt(self) -> Doubt | None:
         defaults = {each.database for each in self._connections.values() if each.database}
-        if len(names := sorted(defaults | self.used)) < 2:
+        used = set(self.used)
+        for own in self._own:
+            used = {name.replace(own, OWN_DATABASE) for name in used}
+        if len(names := sorted(defaults | used)) < 2:
             return None
         return Doubt(Reason.SECOND_DATABASE, {"first": names[0], "second": names[1]})

@@ -79,8 +79,6 @@ class Proxy(SqlProxy):
         metadata: runs the statements that access no rows on a real server, outside the schedule.
     """
 
-    _metadata: MetadataConnection
-
     def __init__(
         self,
         ask: SendCommand,

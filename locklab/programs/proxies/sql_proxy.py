@@ -6,17 +6,12 @@ Subclasses parse the wire protocol and decide which statements need a step.
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command, Lost, SendCommand
 from locklab.engine.model.rejections import Rejection, sql_rejection
-from locklab.programs.proxies.database_env import OWN_DATABASE
 from locklab.sql import Statement
 from locklab.stores.sql_commands import command
-
-if TYPE_CHECKING:
-    from locklab.stores.mysql.metadata import MetadataConnection as MySQL
-    from locklab.stores.postgresql.metadata import MetadataConnection as PostgreSQL
 
 
 class SqlProxy:
@@ -36,7 +31,6 @@ class SqlProxy:
     """
 
     closed = holds_session_lock = False
-    _metadata: MySQL | PostgreSQL
 
     def __init__(
         self,
@@ -82,7 +76,7 @@ class SqlProxy:
         """Merely connecting does not count, and neither does reading a catalog."""
         tables = [name for name in statement.access.tables if not name.startswith("pg_")]
         if tables and self._database not in ("", "information_schema"):
-            self._databases.add(self._database.replace(self._metadata.schema, OWN_DATABASE))
+            self._databases.add(self._database)
 
     def _request_reply(
         self,

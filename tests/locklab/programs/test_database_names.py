@@ -4,6 +4,7 @@ import sys
 
 import pytest
 
+from locklab.programs.database_names import DatabaseNames
 from tests.locklab.programs.test_page import typed  # noqa: F401 (a fixture)
 
 CONNECT = {
@@ -67,3 +68,14 @@ def test_a_violation_in_tables_that_only_seem_shared_is_not_reported(report):
 @pytest.mark.parametrize("switch", ['execute("USE `ledger`;")', 'connection.select_db("ledger")'])
 def test_a_connection_can_change_its_database(switch, report):
     assert BOTH in report("mariadb", f'db = connect("shop"); db.{ADD}; db.{switch}; db.{ADD}')
+
+
+def test_a_worker_that_serves_two_searches_has_one_database():
+    """A process that is started ahead of the second search still has the first one's name."""
+    names = DatabaseNames(["worker"], {}, run=lambda _: [])
+    for database in "labkit_1", "labkit_2":
+        names.environment("mysql", database)
+        names.used.add(database)
+    assert names.doubt() is None
+    names.used.add("labkit_2_ledger")
+    assert names.doubt().details["second"] == "$DB_DATABASE_ledger"
