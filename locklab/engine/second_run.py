@@ -93,9 +93,14 @@ def _repeated_outputs(first: SoloRun, second: SoloRun) -> Iterator[Violation]:
             continue
         if event.email:
             yield Violation(str(event.email), effects=[str(event.email)])
-        elif accepted != before:
+        elif accepted != before and not (_is_idempotent(event) and event in first.events):
             name = shortened(apply_display_names(str(event["key"])), _MAX_WIDTH)
             yield Violation(f'the effect "{name}"', effects=[str(event["key"])])
+
+
+def _is_idempotent(effect: Event) -> bool:
+    """HTTP defines that sending such a request again changes nothing more."""
+    return bool(request_target(effect)) and effect["key"].startswith(("PUT ", "DELETE "))
 
 
 def _kind_of_output(event: Event) -> str:

@@ -76,8 +76,9 @@ class Guard:
             name = damaging.target.removeprefix(os.getcwd() + os.sep)
             verb = "remove" if damaging.operation is Operation.REMOVE else "change"
             return (
-                f"to {verb} {name}, which this check did not create. Lock Lab blocked that to "
-                "protect your data. Keep that data in me.redis or a resource from me.shared. Only "
+                f"to {verb} {name}, which no worker has created. Lock Lab blocked that to protect "
+                "your data. Keep that data in me.redis or a resource from me.shared, or open the "
+                "file read-only (in SQLite, with mode=ro). Only "
                 "if you do not need the file, and it cannot affect a worker, pass "
                 f"ignore_files={[glob.escape(name)]} to explore"
             )

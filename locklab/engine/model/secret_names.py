@@ -20,8 +20,11 @@ _VARIABLE = re.compile(
     r"\b(\w*tokens?|keys?|(api|app|access|private)key|client ?id|authorization|salt|pepper)\b"
     r"|\b(auth|bearer|jwt|signature|sid)$|^cookie$"
 )
-#: What the checker exists to show.
-_PUBLIC = re.compile(r"\b(idempoten\w+|locks?|leases?|fenc\w+|owner|claim|mutex)\b")
+#: What the checker exists to show, and the keys that name data.
+_PUBLIC = re.compile(
+    r"\b(idempoten\w+|locks?|leases?|fenc\w+|owner|claim|mutex)\b"
+    r"|\b(cache|sort|primary|foreign|partition|routing) key$"
+)
 #: A setting that concerns a secret, such as TOKEN_TTL or password_changed_at.
 _ABOUT_SECRET = re.compile(
     r"\b(path|file|dir|prefix|name|header|table|driver|broker|store|connection|type|algo\w*"

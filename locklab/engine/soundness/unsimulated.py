@@ -70,6 +70,17 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     return Doubt(Reason.SHARED_FILE, {"files": listed}, retry_with=retry, hint=hint)
 
 
+def find_file_cache(functions: Iterable[Any]) -> Doubt | None:
+    """Explain why runs differ: an entry that one run has cached is a hit in the next.
+
+    Its file looks private, because its name is a hash and only one worker has written it.
+    """
+    changed = (path for program in external_programs(functions) for path in program.changed_files)
+    if not any(_LARAVEL_CACHE in path for path in changed):
+        return None
+    return Doubt(Reason.SHARED_FILE, {"files": _LARAVEL_CACHE}, hint=_MOVE_THE_CACHE)
+
+
 def _pattern_for(path: str) -> str:
     """Also match the names that other runs generate, but never every file in a folder."""
     folder, name = os.path.split(_UNDECODED_BYTE.sub("?", glob.escape(for_pattern(path))))

@@ -27,7 +27,7 @@ from locklab.stores.postgresql.server import database_server
 from tests.requirements import linux_only
 
 HOLDS = "holds within bounds"
-BLOCKED = "which this check did not create"
+BLOCKED = "which no worker has created"
 
 
 @pytest.fixture(autouse=True)

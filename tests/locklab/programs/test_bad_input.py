@@ -174,7 +174,7 @@ def test_detached_children_are_killed_too(php, tmp_path):
     replay(
         php(f"""
         $redis->incr("n"); exec("setsid tail -f {tmp_path}/worker.php > /dev/null &");
-        touch("{marker}"); $redis->incr("n");
+        error_log("alive", 3, "{marker}"); $redis->incr("n");
     """),
         "A A",
         workers="A",

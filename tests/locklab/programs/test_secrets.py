@@ -175,6 +175,7 @@ def test_a_python_call_reads_its_secret_from_a_variable():
     [
         *("REDIS_PASSWORD=null", "DB_PASSWORD=root", "DB_PASSWORD=bookings", "MAIL_PASSWORD=1234"),
         *("JWT_SECRET=/run/secrets/jwt", "PRIVATE_KEY=storage/oauth.key", "TOKEN_TTL=86400000"),
+        *("CACHE_KEY=products", "SORT_KEY=updated_at"),
         *("STOCK_KEY=stock:widget:7", "LOCK_KEY=nightly-report", "SESSION_COOKIE=shop_session"),
         *("Idempotency-Key:order-17-pay", "Authorization:{access_token}", "card_token=tok_visa_1"),
         "token:17000000",

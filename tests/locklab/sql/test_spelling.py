@@ -91,6 +91,7 @@ def classify(sql, dialect):
             access,
             conditions=[term[:2] for term in access.conditions],
             assignments=access.assigned_columns,
+            inserted_values=[each.column for each in access.inserted_values],
             fixed_columns=set(access.fixed_columns),
         ),
         (statement.verb, statement.calls, statement.placeholders, statement.variables),

@@ -313,6 +313,10 @@ Artisan::command('seed', function () {
 Artisan::command('sell', function () {
     Redis::incrby('tax', Cache::get('vat'));
     Cache::forever('sold', true);
+});
+Artisan::command('total', function () {
+    Cache::remember(getenv('LABKIT_WORKER'), 60, fn () => Redis::get('vat'));
+    Redis::incr('total');
 });""")
         subprocess.run(["php", "artisan", "fill"], check=True)
         cache = Path("storage/framework/cache")
@@ -323,6 +327,8 @@ Artisan::command('sell', function () {
         assert code == 2 and "between runs: storage/framework/cache/data/" in output, output
         code, output = run("php artisan sell", *options, "--ignore-file", str(cache))
         assert code == 0, output
+        code, output = run("php artisan total")  # A second run finds the first one's entry.
+        assert code == 2 and "put CACHE_STORE=redis" in output, output
         assert {path: path.is_file() and path.read_bytes() for path in cache.rglob("*")} == before
 
     def test_a_file_call_that_cannot_be_read_is_refused(self, monkeypatch):

@@ -355,7 +355,7 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, own):
     output, code = explored(READ_THEN_WRITE % "", "--sql", address, "--check", rule, "--trace")
     assert "violated in 4 of 6 schedules" in output and code == 1
     assert r"(it's; \ é, 00FF, 140)" in output
-    assert "geheim" not in output and "mysql://root@localhost" in output
+    assert "geheim" not in output and "${URL_PASSWORD:?}" in output
     assert ask("SELECT * FROM account") == before
 
 

@@ -71,6 +71,21 @@ def test_what_is_no_repeated_work_passes(check):
     assert "access_log was taken for a log, so a second run may add to it again" in report
 
 
+def test_only_the_same_put_is_idempotent(check):
+    Path("reply.json").write_text("{}")
+    code = """
+    $call = fn ($method, $path) => file_get_contents(
+        getenv('API_URL') . $path, false, stream_context_create(['http' => ['method' => $method]]));
+    $call('PUT', '/index/7');
+    $call('POST', '/charges');
+    $call('PUT', '/files/' . $r->incr('files'));
+    """
+    assert check(code, *DOUBLE_CLICK, "--http=API_URL=reply.json").startswith(
+        'UNDECIDED: A double click repeats the effect "POST API_URL/charges", the effect '
+        '"PUT API_URL/files/2" and the change to files. '
+    )
+
+
 @pytest.mark.repeat
 def test_a_history_may_be_a_ledger(check):
     report = check(f"{ONCE} $r->rPush('payment_history', 20);", *DOUBLE_CLICK)
