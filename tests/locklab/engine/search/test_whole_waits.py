@@ -78,6 +78,42 @@ def test_a_waiter_that_gives_up_passes():
     assert result.verdict == "holds within bounds"
 
 
+def after_a_timeout(record):
+    sell = seller(after_ten_seconds)
+
+    def worker(me):
+        if (outcome := sell(me)) == "busy":
+            record(me)
+        return outcome
+
+    return worker
+
+
+@pytest.mark.slow(portable=True)
+def test_a_waiter_that_counts_its_timeout_is_undecided_until_the_counter_is_ignored():
+    worker = after_a_timeout(lambda me: me.redis.incr("timeouts"))
+    result = explore(worker, setup=stocked, check=serializable)
+    assert [doubt.reason for doubt in result.doubts] == ["refusal_recorded"]
+    assert result.doubts[0].retry_with == {"ignore": ("timeouts",)}
+    accepted = explore(worker, setup=stocked, check=serializable.ignoring("timeouts"))
+    assert accepted.verdict == "holds within bounds"
+
+
+@pytest.mark.slow(portable=True)
+@pytest.mark.parametrize(
+    "record",
+    [
+        lambda me: me.redis.incrby("stock", 10),
+        lambda me: me.redis.set("paid", "yes"),
+        lambda me: (me.redis.incr("timeouts"), me.redis.set("paid", "yes")),
+    ],
+    ids=["a counter of the work", "no counter", "more than a counter"],
+)
+def test_a_waiter_that_writes_anything_else_after_its_timeout_fails(record):
+    worker = after_a_timeout(record)
+    assert explore(worker, setup=stocked, check=serializable).verdict == "violated"
+
+
 def test_without_pauses_no_holder_is_slow():
     worker = BUGS["works after its timeout"]
     result = explore(worker, setup=stocked, check=every_sale_counts, pauses=0)
