@@ -140,6 +140,12 @@ def test_the_help_gives_whole_paths_on_a_narrow_screen(capsys, monkeypatch):
     assert {f"  {SKILL}", f"  {ROOT / 'docs/README.md'}"} <= set(lines)
 
 
+def test_the_help_keeps_names_with_hyphens_whole(capsys):
+    with pytest.raises(SystemExit, match="0"):
+        commands.main(["explore", "--help"])
+    assert not re.findall(r"\w+-\n", capsys.readouterr().out)
+
+
 def test_the_decide_command_prints_code(capsys):
     assert commands.main(shlex.split(DECIDE)[1:]) == 0
     assert "public function takeStock(" in capsys.readouterr().out
