@@ -6,6 +6,10 @@ import pytest
 
 from locklab import explore, one_effect_per_key, process
 from locklab.engine.model import shapes
+from locklab.engine.model.commands import RETURNED, Ended
+from locklab.engine.model.events import Event
+from locklab.engine.model.log import Email
+from locklab.engine.search.conduct import Conduct
 from locklab.stores import sqlite
 
 
@@ -46,6 +50,19 @@ def test_an_effect_after_sql():
         me.event("effect", key="charge")
 
     assert explore(charge, setup=setup, check=one_effect_per_key).verdict == "violated"
+
+
+def test_a_conduct_keeps_emails_apart_from_effects_and_notes():
+    receipt = Email("Receipt", ("ana@example.com",), "", None, True)
+    events = [Event("note", email=receipt), Event("note"), Event("effect")]
+    conduct = Conduct.of((), events, None, str)
+    assert conduct.emails == ('the email "Receipt" to ana@example.com',)
+    assert len(conduct.effects) == 1
+
+
+def test_a_status_tells_zero_from_other_numbers_but_not_those_from_each_other():
+    zero, one, two = (Conduct.of((), (), Ended(RETURNED, n), str).result.status for n in range(3))
+    assert zero != one == two == RETURNED
 
 
 @pytest.mark.needs("php", "virtual-time")

@@ -107,7 +107,7 @@ def test_a_waiter_that_counts_its_timeout_is_undecided_until_the_counter_is_igno
         lambda me: me.redis.set("paid", "yes"),
         lambda me: (me.redis.incr("timeouts"), me.redis.set("paid", "yes")),
     ],
-    ids=["a counter of the work", "no counter", "more than a counter"],
+    ids=["the data of the work", "no counter", "more than a counter"],
 )
 def test_a_waiter_that_writes_anything_else_after_its_timeout_fails(record):
     worker = after_a_timeout(record)
