@@ -133,3 +133,17 @@ def test_a_program_that_works_after_its_timeout_fails(tmp_path):
     result = explore(worker, setup=stocked, check=serializable)
     assert result.verdict == "violated"
     assert result.program_runs < 40  # It is found before the search with pauses.
+
+
+def test_a_refused_worker_that_raises_a_counter_of_the_work_is_not_taken_for_a_metric():
+    def sell(me):
+        if not me.redis.set("lock", me.name, nx=True):
+            me.redis.incr("sold")
+            return "busy"
+        if me.redis.incr("sold") > 1 and not me.redis.exists("served"):
+            me.redis.incrby("sold", 10)
+        me.redis.set("served", 1)
+        me.redis.delete("lock")
+        return "sold"
+
+    assert explore(sell, check=serializable).verdict == "violated"
