@@ -36,10 +36,15 @@ def test_answers_are_synchronized_in_both_directions(open_notebook, tmp_path):
     while (choices := shown.locator(".choices button")).count():
         choices.first.press("Space")
     choose_stack(shown)
-    shown.get_by_text("Recommended change").wait_for()
+    shown.get_by_role("button", name="Record", exact=True).press("Enter")
+    shown.get_by_label("Name of the operation").press_sequentially("Checkout")
     opened.page.evaluate(RUN_THE_FIRST)
-    shown.get_by_role("button", name="Continue with them").press("Enter")
-    shown.get_by_text("Recommended change").wait_for()
+    shown.get_by_role("textbox", name="Describe what goes wrong").fill("cache stampede")
+    shown.locator(".hits button").first.press("Enter")
+    opened.page.evaluate(RUN_THE_FIRST)
+    first_case = shown.get_by_role("listitem").filter(has_text="Checkout.")
+    first_case.get_by_role("button", name="Open").press("Enter")
+    expect(shown.get_by_label("Name of the operation")).to_have_value("Checkout")
     opened.screenshot("decide")
     assert complaints(opened.page, OUTPUT) == []
     opened.use_dark_theme()

@@ -1,7 +1,8 @@
 // Holds the state, and chooses and draws the screen.
+import { continuesDraft, rememberDraft } from "./drafts.js";
 import { caseOf } from "./logic/case.js";
 import { NO_RECIPE, RECIPE, data, isEmpty, isStack, own, pick } from "./logic/data.js";
-import { emptyRule, emptyState, toFragment } from "./logic/links.js";
+import { emptyRule, emptyState } from "./logic/links.js";
 import { checkAnswers, isCurrent, migrate, usableAnswers } from "./logic/migration.js";
 import { contradictsReview, needsDiagnosis, validReview } from "./logic/review.js";
 import { completed, nextQuestions } from "./logic/selection.js";
@@ -14,7 +15,7 @@ import { resultScreen } from "./screens/result.js";
 import { gapsScreen, reviewScreen, sixQuestionsScreen } from "./screens/review.js";
 import { neighboursScreen, neighboursView, situationsScreen, viewAfter } from "./screens/situation.js";
 import { startScreen } from "./screens/start.js";
-import { rememberDraft, rememberStack, rememberedStack } from "./storage.js";
+import { rememberStack, rememberedStack } from "./storage.js";
 
 // A situation such as SQLite's "database is locked" names part of the stack, and the user's usual stack must not override that.
 function withoutStatedStack(answers) {
@@ -31,6 +32,8 @@ function withoutContradictedCost(rule) {
 export class App {
   openGroups = new Set();
   #earlier = [];
+  // The state that the next draft may replace, or null if no case is in progress.
+  #drafted = null;
 
   // `save(state, isNewScreen)` stores the state. `chapters` and `manual` are URL templates, which are empty if unknown.
   // `address` is the page's URL, if others can open it.
@@ -44,6 +47,7 @@ export class App {
   open(state, error = "") {
     this.#earlier = [];
     this.#draw({ ...emptyState(), ...state });
+    this.#drafted = this.state.rules.some(isStarted) ? this.state : null;
     if (error) this.root.lastChild.prepend(h("p.notice", { role: "alert" }, error));
   }
 
@@ -66,7 +70,13 @@ export class App {
   // Changes fields of the current rule without redrawing.
   amend(fields) {
     this.state = this.#withRule(fields);
-    this.#save(false);
+    this.#keepDraft({ isEdit: true });
+    this.save(this.state, false);
+  }
+
+  redraw() {
+    this.#draw(this.state);
+    this.root.querySelector("h1").focus({ preventScroll: true });
   }
 
   // The answers, with the remembered stack where they have none of their own.
@@ -148,21 +158,21 @@ export class App {
     addEventListener("afterprint", () => setOpen(false), { once: true });
   }
 
-  #save(isNewScreen) {
-    this.#keepDraft();
-    this.save(this.state, isNewScreen);
-  }
-
   // The start screen offers these answers again, after "Start over" or when a notebook cell is run again.
-  #keepDraft() {
-    const { rules, current, view } = this.state;
-    if (rules.some(isStarted)) rememberDraft(toFragment({ rules, current, view: view === "result" ? view : "" }));
+  // Only the user's own edit may take a note away. After any other change that does, both versions are kept.
+  #keepDraft({ isEdit = false } = {}) {
+    const before = this.#drafted;
+    this.#drafted = this.state.rules.some(isStarted) ? this.state : null;
+    if (!this.#drafted) return;
+    const replaces = before && (isEdit || continuesDraft(before, this.state));
+    rememberDraft(this.state, replaces ? before : null);
   }
 
   #move(state, control = "") {
     this.#keepDraft(); // A state from a link, a record or Python has not been saved yet.
     this.#draw(["", "result"].includes(state.view) ? { ...state, rules: state.rules.map(withoutContradictedCost) } : state);
-    this.#save(!control);
+    this.#keepDraft();
+    this.save(this.state, !control);
     if (!control) this.root.firstChild.scrollIntoView({ block: "nearest" });
     this.root.querySelector(control ? `[name=${control}]` : "h1")?.focus({ preventScroll: true });
   }

@@ -1,11 +1,9 @@
-// Remembers the user's stack and latest answers in the browser. Where storage is blocked, they last until the page is closed.
+// Remembers the user's stack in the browser. Where storage is blocked, it lasts until the page is closed.
 import { isStack, pick } from "./logic/data.js";
 import { isValid } from "./logic/migration.js";
 
 const STACK_KEY = "lock-lab-stack";
-const DRAFT_KEY = "lock-lab-draft";
 let unstoredStack = {};
-let unstoredDraft = "";
 
 export function rememberedStack() {
   let stored;
@@ -26,23 +24,3 @@ export function rememberStack(values) {
     unstoredStack = stack;
   }
 }
-
-// The fragment of a link to the latest answers, or "".
-export function rememberedDraft() {
-  try {
-    return unstoredDraft || (localStorage.getItem(DRAFT_KEY) ?? "");
-  } catch {
-    return "";
-  }
-}
-
-export function rememberDraft(fragment) {
-  try {
-    localStorage.setItem(DRAFT_KEY, fragment);
-    unstoredDraft = "";
-  } catch {
-    unstoredDraft = fragment;
-  }
-}
-
-export const isDraftUnstored = () => unstoredDraft !== "";

@@ -1,10 +1,10 @@
 // The entry point of the notebook widget, which shares its state with Python.
 import { App } from "./app.js";
+import { isDraftUnstored } from "./drafts.js";
 import { equal, loadData, pick } from "./logic/data.js";
 import { emptyRule } from "./logic/links.js";
 import { resumed } from "./resume.js";
 import { h } from "./screens/elements.js";
-import { isDraftUnstored } from "./storage.js";
 
 const SHARED = ["answers", "typed", "history", "review"];
 const UNSTORED = "This browser does not let the checklist save anything, so download your record before you run this cell again.";

@@ -1,15 +1,12 @@
 // The start screen: search, the situations by group, and the other entry points.
-import { caseOf } from "../logic/case.js";
 import { NO_RECIPE, RECIPE, data } from "../logic/data.js";
 import { checkCount, checkSize } from "../logic/limits.js";
-import { fromFragment } from "../logic/links.js";
-import { checkAnswers } from "../logic/migration.js";
 import { decodeText, readRecord } from "../logic/records.js";
 import { asksAboutALock, mentionsALock, reviewSymptom } from "../logic/review.js";
 import { search } from "../logic/search.js";
-import { rememberedDraft } from "../storage.js";
-import { card, h, heading, linkButton, optionList, prose } from "./elements.js";
-import { isStarted, problemOf } from "./job.js";
+import { keptCases } from "./drafts.js";
+import { card, h, heading, linkButton, optionList } from "./elements.js";
+import { isStarted } from "./job.js";
 import { isOffered, noneOfThese, reviewCard, situationCard, viewAfter } from "./situation.js";
 
 export function startScreen(app) {
@@ -17,25 +14,13 @@ export function startScreen(app) {
   return h("div.start",
     heading(isFurther ? "What else must this job get right?" : data.title),
     h("p.intro", isFurther ? "Your earlier answers are kept, and the result will show the fixes together." : data.description),
-    !isFurther && earlierAnswers(app),
+    !isFurther && keptCases(app),
     searchBox(app),
     h("h2", "Or find your situation in a list"),
     h("div.groups", Object.entries(data.recipe_groups).map(([group, title]) => situationGroup(app, group, title)), noneOfThese(app)),
     h("div.actions",
       h("button", { click: () => app.go({ view: "catalogue" }) }, `Browse all ${Object.keys(data.patterns).length} patterns`),
       recordOpener(app)));
-}
-
-function earlierAnswers(app) {
-  let draft;
-  try {
-    draft = fromFragment(rememberedDraft());
-  } catch {
-    return false; // The entry is damaged.
-  }
-  const first = draft.rules.find(isStarted);
-  return first && isOffered(app, caseOf(checkAnswers(first.answers).valid).recipe?.id) && h("p.box", "Your earlier answers are kept: ", first.typed.name ? `${first.typed.name}. ` : prose(`${problemOf(first)} `),
-    linkButton("Continue with them", () => app.go(draft)));
 }
 
 function situationGroup(app, group, title) {
