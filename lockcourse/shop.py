@@ -25,6 +25,7 @@ from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.checks import Finding
 from locklab.engine.invariants.vacuity import SET, Evidence, KeyScope
 from locklab.engine.model.errors import CheckError, LabkitError
+from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition, written_keys
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.runtime.handles import Lab, Resource
@@ -349,6 +350,49 @@ def _no_price_saved(lab: Lab) -> Finding:
 keeps_its_lock = Invariant(
     "A worker keeps its lock until it has finished", _watch_holders, needs=(_some_lock,)
 )
+#: Only readers' copies of chapter 04 up to 2.0.0 use this. It compares the order of the holders and
+#: never their prices, so it cannot judge a worker that fetches one.
 newest_price_stays = Invariant(
     "An old price never replaces a newer one", _watch_writers, _no_price_saved, start=("", "")
+)
+
+
+# -- Prices ----------------------------------------------------------------------------------------
+
+
+def _product_price(contents: Contents) -> object:
+    product = contents.get("db.products 1")
+    row = product.table_row if product else None
+    return dict(zip(row.columns, row.values, strict=True)).get("price") if row else None
+
+
+def _watch_prices(
+    _: Invariant, offered: tuple[str, ...], transition: Transition
+) -> tuple[tuple[str, ...], str | None]:
+    """The memory has the prices that the supplier has offered, oldest first."""
+    for contents in transition.before, transition.after:
+        if (offer := contents.get("supplier.price")) and offered[-1:] != (offer.text,):
+            offered += (offer.text,)
+    replaced, saved = str(_product_price(transition.before)), str(_product_price(transition.after))
+    if {replaced, saved} <= {*offered} and saved not in offered[offered.index(replaced) :]:
+        return offered, f"the old price {saved} replaced {replaced}"
+    return offered, None
+
+
+def _no_price_copied(lab: Lab) -> Finding:
+    """Prices that the supplier never offered have no age to compare."""
+    workers = "".join(lab.outcome)
+    for run in lab.serial(workers), lab.serial(workers[::-1]):
+        saved = run.shared.db.execute("SELECT price FROM products WHERE id = 1").value
+        if str(saved) == run.shared.supplier.get("price"):
+            return None
+    return _undecided(
+        "The shop cannot tell which price is newer, because product 1 does not get the supplier's "
+        "latest price, even if the workers run one at a time. Save the fetched price unchanged."
+    )
+
+
+#: Compares product 1 in `lab.shared.db` with the key `price` in `lab.shared.supplier`.
+price_never_goes_back = Invariant(
+    "An old price never replaces a newer one", _watch_prices, _no_price_copied, start=()
 )

@@ -40,7 +40,7 @@ def _accepted_writers(worker: Callable[[Me], bool], schedule: str) -> str:
 QUESTIONS = {
     "04-failover": Question(
         "A gets token 1 and claims the row. A failover loses the lock and the increment, so B "
-        "acquires the lock and gets token 1 too. Whose purchase succeeds?",
+        "acquires the lock and gets token 1 too. Whose write succeeds?",
         [
             Choice(
                 "A",

@@ -2,7 +2,7 @@
 
 import pytest
 
-from labkit import explore, replay, shop, sqlite
+from labkit import explore, redis_server, replay, shop, sqlite
 from locklab.engine.invariants import checks
 from locklab.engine.model.errors import CheckError
 
@@ -152,6 +152,37 @@ def test_a_lock_with_another_name_does_not_pass(key, expected):
             me.redis.incr("batches")
 
     assert expected in str(explore(worker, check=shop.keeps_its_lock, pauses=0))
+
+
+def copy_prices(schedule, first, second, markup=0):
+    """A and B each fetch and save the supplier's price, which S changes."""
+
+    def setup(lab):
+        table = "CREATE TABLE products (id INT PRIMARY KEY, price INT)"
+        lab.shared.db = sqlite(table, "INSERT INTO products VALUES (1, 0)")
+        lab.shared.supplier = redis_server()
+        lab.shared.supplier.set("price", first)
+
+    def sync(me):
+        price = int(me.shared.supplier.get("price"))
+        me.shared.db.execute("UPDATE products SET price = ?", price + markup)
+
+    workers = {"A": sync, "B": sync, "S": lambda me: me.shared.supplier.set("price", second)}
+    settings = {"setup": setup, "check": shop.price_never_goes_back}
+    return replay(workers, schedule, **settings) if schedule else explore(workers, **settings)
+
+
+@pytest.mark.parametrize(("first", "second"), [(30, 35), (35, 30)])
+def test_the_age_of_a_price_depends_only_on_when_it_was_fetched(first, second):
+    for stale in "A S B B A", "B S A A B":
+        broken = copy_prices(stale, first, second).broken
+        assert broken == f"the old price {first} replaced {second}"
+    for in_order in "A S B A B", "A B S B A", "S A B B A":
+        assert not copy_prices(in_order, first, second).broken
+
+
+def test_a_price_that_the_supplier_never_offered_is_undecided():
+    assert "cannot tell which price is newer" in str(copy_prices("", 30, 35, markup=1))
 
 
 def test_a_price_that_is_never_saved_mentions_the_clock():

@@ -17,14 +17,14 @@ USES_LARAVELS_DATABASE = re.compile(
 )
 TABLES = {
     "customers (id INT PRIMARY KEY, credit INT, version INT, fence BIGINT)": "(1, 100, 1, 0)",
-    "products (id INT PRIMARY KEY, stock INT)": "(1, 10)",
+    "products (id INT PRIMARY KEY, stock INT, price INT, fence BIGINT)": "(1, 10, 30, 0)",
     "redemptions (code VARCHAR(20) PRIMARY KEY, customer_id INT)": "('other', 1)",
     "payments (id VARCHAR(20) PRIMARY KEY, customer_id INT, amount INT)": "('other', 1, 1)",
     "reservations (customer_id INT, product_id INT)": "(1, 7)",
     "refunds (id INT PRIMARY KEY)": "(1), (2)",
 }
 # A fencing token may advance without a purchase, so it is left out.
-CONTENTS = """SELECT credit, version, stock, (SELECT COUNT(*) FROM redemptions),
+CONTENTS = """SELECT credit, version, stock, price, (SELECT COUNT(*) FROM redemptions),
     (SELECT COUNT(*) FROM payments), (SELECT COUNT(*) FROM refunds),
     (SELECT COUNT(*) FROM reservations) FROM customers, products"""
 
@@ -40,6 +40,7 @@ class Driver(NamedTuple):
 DRIVERS = {
     "01-sale": Driver("01", "DB::table", "%s return $sold;"),
     "04-fencing": Driver("notes", "DB::getPdo", "%s return $bought;"),
+    "04-price": Driver("04", "function syncPrice", "%s return \\App\\syncPrice(1, fn () => 35);"),
     "05-voucher": Driver("05", "$redeemed =", "%s return $redeemed;"),
     "05-stock": Driver("05", "$taken =", "%s return $taken;"),
     "05-optimistic": Driver(

@@ -1,11 +1,14 @@
 """Run the PHP and SQL in chapter 04 against MariaDB."""
 
+import re
+
 import pytest
 
-from tests.notebooks.contents import block
+from tests.notebooks.contents import NOTEBOOKS, block, sources
 from tests.notebooks.listings import listing
 
 pytestmark = pytest.mark.needs("current-php", "mariadb")
+CHAPTER = next(path for path in NOTEBOOKS if path.name.startswith("04"))
 
 
 @pytest.fixture
@@ -98,3 +101,58 @@ def test_a_calculation_that_returns_no_integer_changes_nothing(run, result):
     catch (\\UnexpectedValueException) {{ $bought = 'refused'; }}
     """
     assert run(code) == ["refused", 100]
+
+
+@pytest.fixture
+def sync(php, real):
+    """Return `$saved` and the final price. `$sync` is the listing, and `$rival` a second worker."""
+    db = real(
+        "MariaDB",
+        "CREATE TABLE products (id INT PRIMARY KEY, price INT)",
+        "INSERT INTO products VALUES (1, 25)",
+    )
+    column = re.search(r"`(\$table->.+?)`", "".join(sources(CHAPTER, "markdown")))[1]
+    return lambda code: php(
+        "bootLaravel();",
+        listing("04", "function syncPrice"),
+        rf"""$schema = \Illuminate\Support\Facades\DB::getSchemaBuilder();
+        $schema->table('products', fn ($table) => {column});
+        $sync = \App\syncPrice(...);
+        $rival = new PDO($dsn);
+        $rival->exec('SET innodb_lock_wait_timeout = 0');""",
+        code,
+        "echo json_encode([$saved, $rival->query('SELECT price FROM products')->fetchColumn()]);",
+        dsn=db.dsn,
+    )
+
+
+@pytest.mark.parametrize("price", [30, 25])
+def test_a_fetched_price_is_saved_even_if_it_is_the_same(sync, price):
+    assert sync(f"$saved = $sync(1, fn () => {price});") == [True, price]
+
+
+def test_a_slow_fetch_does_not_replace_a_newer_price(sync):
+    code = "$saved = $sync(1, fn () => $sync(1, fn () => 35) ? 30 : 0);"
+    assert sync(code) == [False, 35]
+
+
+def test_the_claim_is_committed_before_the_fetch_and_leaves_the_row_unlocked(sync):
+    code = """$saved = $sync(1, function () use ($rival) {
+        return 100 + $rival->query('SELECT fence FROM products FOR UPDATE')->fetchColumn();
+    });"""
+    assert sync(code) == [True, 101]
+
+
+def test_an_earlier_claim_is_rejected_even_if_it_writes_first(sync):
+    code = """
+    $second = new Fiber(fn () => $sync(1, fn () => Fiber::suspend()));
+    $saved = $sync(1, fn () => $second->start() ?? 30);
+    $second->resume(35);
+    """
+    assert sync(code) == [False, 35]
+
+
+@pytest.mark.parametrize("call", ["$sync(2, fn () => 30)", "$sync(1, fn () => null)"])
+def test_an_unknown_product_or_a_missing_price_is_an_error(sync, call):
+    code = f"try {{ $saved = {call}; }} catch (RuntimeException) {{ $saved = 'refused'; }}"
+    assert sync(code) == ["refused", 25]
