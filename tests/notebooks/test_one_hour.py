@@ -14,7 +14,7 @@ from labkit import correct_lock, explore, mariadb, only_the_owner_releases, repl
 from lockcourse.publish.browser.definitions import needed
 from locklab.engine.model.errors import NoServer
 from locklab.engine.report import HOLDS, VIOLATED
-from tests.notebooks.contents import NOTEBOOKS, prose, sources
+from tests.notebooks.contents import NOTEBOOKS, block, prose, sources
 from tests.notebooks.test_execution import chapter_on_mysql, run_cell
 
 __all__ = ["chapter_on_mysql"]
@@ -90,6 +90,12 @@ def test_fencing_can_reject_the_holder_but_loses_no_money() -> None:
     trace = replay(hour["buy_with_fence"], schedule, setup=hour["with_fence"], check=check)
     assert trace.broken is None
     assert "A returned True" in str(trace) and "B returned False" in str(trace)
+
+
+def test_laravels_lock_has_the_ttl_and_the_short_wait_that_the_text_explains() -> None:
+    in_python = re.findall(r"timeout=(\d+)", STAMPEDE)
+    in_laravel = re.findall(r"(?:'lock:report',|block\()\s+(\d+)", block("one", "Cache::lock("))
+    assert in_python == in_laravel == ["3", "5"]
 
 
 def test_the_six_questions_are_those_of_chapter_10():
