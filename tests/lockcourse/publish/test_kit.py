@@ -55,6 +55,18 @@ def test_the_timetables_schedules_are_the_answers_in_the_hour():
     assert len(schedules) == 3 and all(f'"{schedule}"' in code for schedule in schedules)
 
 
+def test_every_way_into_the_course_asks_the_same_question() -> None:
+    question = "Who can refuse the second one?"
+    (hour,) = (Chapter(path) for path in NOTEBOOKS if path not in NUMBERED)
+    for chapter in (hour, CHAPTERS["00"], CHAPTERS["10"]):
+        assert question in "".join(chapter.paragraphs), chapter.number
+    assert question in _environment().get_template("handout.html").render(chapters=CHAPTERS)
+    outline = (ROOT / "lockcourse/publish/kit/outlines/00.jinja").read_text("utf-8")
+    assert f"=== purpose\n## {question}" in outline
+    for agenda in agendas.load():
+        assert "purpose" in [activity.id for activity in agenda.activities], agenda.id
+
+
 def test_an_outline_is_split_by_activity():
     outline = "=== race\n## One\n## Two\nNote: Advice\n=== chapter\n## Three\n"
     (race, race_slides), (_, (third,)) = sections(CHAPTERS["00"], outline)
