@@ -49,11 +49,13 @@ COVERED_BY: dict[str, set[str]] = {
     "locklab/stores/": {"stores"},
     "tests/lockcourse/checklist/patterns/": {"patterns", "checklist", "contract"},
     "tests/lockcourse/php_listings/": {"course"},
+    "tests/notebooks/mutants/": {"workbook"},
 }
-#: A chapter's notebook, slides, graders, or their tests.
+#: A chapter's notebook, mutants, slides, graders, or their tests.
 _CHAPTER_FILE = re.compile(
-    r"(notebooks/|lockcourse/publish/kit/outlines/|(tests/)?lockcourse/exercises/(test_)?ch)"
-    r"(?P<number>\d\d[bc]?|one)(-[\w-]+\.ipynb|\.jinja|\.py)"
+    r"(notebooks/|tests/notebooks/mutants/|lockcourse/publish/kit/outlines/"
+    r"|(tests/)?lockcourse/exercises/(test_)?ch)"
+    r"(?P<number>\d\d[bc]?|one)(-[\w-]+\.(ipynb|toml)|\.jinja|\.py)"
 )
 _EXERCISE_LISTS = {"lockcourse/workbook/progress.toml", "lockcourse/publish/kit/exercises.toml"}
 

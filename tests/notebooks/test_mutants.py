@@ -140,20 +140,16 @@ def run(code: dict[str, str]) -> tuple[str, list[str]]:
                 raise
             result = f"FAILED: {error}"
         if result is not None:
-            print(result.table if isinstance(result, Demonstration) else repr_of(result))
+            print(result.table if isinstance(result, Demonstration) else result)
     # The checker for PHP runs in another process, so only its report has the message.
     reported = re.findall(r"(?m)^FAILED: (.*)", printed.getvalue())
     return printed.getvalue(), checks.violations or reported
 
 
-def repr_of(result: object) -> str:
-    return result if isinstance(result, str) else repr(result)
-
-
 def assert_caught(mutant: Mutant) -> None:
     output, violations = run(mutant.edited_code())
     if mutant.output:
-        assert mutant.output in output
+        assert mutant.output in output, f"The cell does not show {mutant.output!r}.\n{output}"
         assert mutant.output not in run(mutant.original_code())[0], "The edit changes nothing."
     else:
         assert Verdict(mutant.label, False) in verdicts(output), f"The mutant survives.\n{output}"

@@ -73,6 +73,7 @@ def test_a_new_exercise_selects_neither_the_checker_nor_the_checklist():
         "lockcourse/publish/kit/exercises.toml",
         "lockcourse/publish/kit/outlines/02.jinja",
         "tests/lockcourse/exercises/test_ch02.py",
+        "tests/notebooks/mutants/02-acquire-and-release.toml",
     ]
     groups = ["workbook", "graders", "contract", "course", "website", "releases", "project"]
     assert select(paths).groups == groups
