@@ -13,7 +13,8 @@ from locklab.drawing.svg import escape
 def practice_round(link: Callable[[Snippet], str]) -> str:
     """Render the opening round for quiz.js, which explains each answer at once.
 
-    Released links point to the questions as #q1, #q2 and so on.
+    Released links point to the questions as #q1, #q2 and so on. The answers have keys of their
+    own, because chapter 00 lets readers change theirs, and explains them only in chapter 10b.
 
     Args:
         link: returns HTML to add to the explanation of a bug.
@@ -21,8 +22,12 @@ def practice_round(link: Callable[[Snippet], str]) -> str:
     questions = ""
     for number, snippet in enumerate(OPENING, 1):
         result = f"{explanation(snippet)} {'' if snippet.safe else link(snippet)}"
-        questions += f'<div id="q{number}">{question(number, snippet, result)}</div>'
-    return f'<lab-quiz>{questions}<p id="score" class="score" role="status"></p></lab-quiz>'
+        html = question(number, snippet, result, key=f"{snippet.title}:page")
+        questions += f'<div id="q{number}">{html}</div>'
+    return (
+        f'<lab-quiz>{questions}<p id="score" class="score" role="status"></p>'
+        '<button type="button" name="reset" hidden>Start this quiz again</button></lab-quiz>'
+    )
 
 
 def question(
@@ -54,7 +59,8 @@ def question(
         f'<pre class="highlight">{_selectable_lines(snippet, highlighted)}</pre>'
         '</div><div class="row verdicts"><button type="button" value="yes">Merge it</button>'
         '<button type="button" value="no">Do not merge it</button></div>'
-        f'<div role="status"><p class="answer" hidden><b class="mark"></b> {result}</p></div>'
+        f'<div role="status"><p class="answer" hidden><b class="mark"></b> {result} '
+        '<b class="warning"></b></p></div>'
         f"{more}</section>"
     )
 

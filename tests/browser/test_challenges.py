@@ -9,13 +9,13 @@ from lockcourse.publish.book.widgets import Place
 from lockcourse.publish.site import embedding, frame
 from tests.browser.helpers import complaints
 from tests.labkit.test_stepper_language import chapter_stepper
-from tests.project.source import ROOT
 
 pytestmark = pytest.mark.browser
 LISTEN = """window.events = [];
 for (const type of ["lab:progress", "lab:answered"]) {
     document.addEventListener(type, ({detail}) => events.push(detail?.state ?? "answered"));
 }"""
+SHARED_PAGE = "steppers/c-goal.html"
 BOXES = "(all) => all.map((button) => JSON.stringify(button.getBoundingClientRect()))"
 
 
@@ -44,11 +44,15 @@ def chapter(tmp_path_factory):
     ]
     worker, settings = chapter_stepper("03-outlive-your-lease", "beat-lease")
     widgets.append(steppers.be_the_scheduler(Place("c", "php"), worker, **settings))
-    shared = (ROOT / "lockcourse/publish/book/static/widgets.js").read_text("utf-8")
+    shared = frame.read_asset("saved.js")
     scripts = "".join(map(frame.script, (shared, embedding.script(), LISTEN)))
     content = f"<style>{embedding.stylesheet()}</style><h1>Chapter</h1>"
     content += "".join(widget.html for widget in widgets)
-    path = tmp_path_factory.mktemp("chapter") / "chapter.html"
+    folder = tmp_path_factory.mktemp("chapter")
+    for name in ("notebooks", "steppers"):
+        (folder / name).mkdir()
+    (folder / SHARED_PAGE).write_text(widgets[0].files[SHARED_PAGE], "utf-8")
+    path = folder / "notebooks/c.html"
     path.write_text(frame.page("Chapter", content, about="", scripts=scripts), "utf-8")
     return path
 
@@ -101,8 +105,44 @@ def test_a_solution_that_was_shown_is_no_win(page):
     assert "Solution:" in tap(stepper, "solution", "undo", "redo")
     assert page.evaluate("events") == []
     assert stepper.get_by_text("Solved").is_hidden()
-    tap(stepper, "restart", "B", "A", "B", "A")
+    assert "does not count as your win" in stepper.inner_text()
+    shown = stepper.locator("input").input_value().split()
+    assert "Solution:" in tap(stepper, "undo", shown[-1])
+    assert page.evaluate("events") == []
+    tap(stepper, "restart", *shown)
     assert page.evaluate("events")[-2:] == ["solved", "answered"]
+
+
+def test_a_win_that_leaves_the_shown_solution_counts(page):
+    stepper = page.locator("#stepper-goal")
+    tap(stepper, "solution")
+    *_, third, fourth = stepper.locator("input").input_value().split()
+    assert "Goal reached:" in tap(stepper, "undo", "undo", fourth, third)
+    assert stepper.get_by_text("Solved").is_visible()
+    assert "your win" not in stepper.inner_text().lower()
+
+
+def test_a_win_on_the_shared_page_is_kept_but_the_linked_schedule_is_no_win(page, chapter):
+    shared = (chapter.parents[1] / SHARED_PAGE).as_uri()
+    stepper = page.locator("lab-stepper").first
+    page.goto(f"{shared}#ABABZ")  # the last step is impossible
+    assert "Solution:" in tap(stepper, "undo", "B")
+    assert page.evaluate("localStorage.length") == 0
+    tap(stepper, "restart", "A", "B", "B", "A")
+    with page.expect_download() as download:
+        stepper.locator("[value=svg]").dispatch_event("click")
+    picture = download.value.path().read_text("utf-8")
+    assert ">Goal: Pay once.<" in picture and ">Schedule: A B B A<" in picture
+    page.get_by_role("link", name="Back to the chapter").tap()
+    page.wait_for_url("**/c.html#*")
+    assert stepper.get_by_text("Solved").is_visible()
+
+
+def test_a_win_that_cannot_be_saved_says_so(page):
+    page.evaluate("() => { Storage.prototype.setItem = () => { throw new DOMException(); }; }")
+    stepper = page.locator("#stepper-goal")
+    tap(stepper, "B", "A", "B")
+    assert "Your win is not saved." in stepper.inner_text()
 
 
 def test_a_hidden_server_makes_a_lost_request_look_like_a_lost_reply(page):
@@ -135,7 +175,7 @@ def test_the_language_switch_keeps_the_schedule_and_the_focus_and_is_saved(page)
     page.keyboard.type("bbbaa")
     expect(stepper.get_by_role("status")).to_contain_text(["Goal reached"])
     assert "returned true" in stepper.inner_text() and "True" not in stepper.inner_text()
-    assert page.evaluate("({...localStorage})") == {"locklab:language": "php"}
+    assert page.evaluate("localStorage['locklab:language']") == "php"
     page.reload()
     expect(stepper.locator(".ll-code")).to_contain_text("function buy(")
     assert complaints(page) == []

@@ -392,7 +392,7 @@ def test_one_button_saves_the_picture_and_offers_its_caption(visit, button, begi
     assert download.value.suggested_filename == f"late-delete-AAtBA.{button.lower()}"
     picture = download.value.path().read_bytes()
     assert picture.startswith(begin)
-    assert button == "PNG" or b"Release without an owner check: A A t B A" in picture
+    assert button == "PNG" or b">Schedule: A A t B A<" in picture
     caption = page.get_by_role("group", name="Caption").inner_text()
     assert caption.startswith("A's DEL lock deleted a lock held by B.\nA A t B A: A runs SET")
 

@@ -26,7 +26,7 @@ USE_EVERY_CONTROL = """() => {
         choice.click();
         choice.form.requestSubmit();
     });
-    use("lab-review .current button", (button) => button.click());
+    use(":is(lab-review .current, lab-quiz section) button", (button) => button.click());
     use("lab-practice [name=language]", (button) => button.click());
     for (const state of ["tried", "solved"]) {
         use("lab-progress-button [data-item]", ({dataset}) => document.dispatchEvent(
@@ -222,7 +222,7 @@ def website(site: Path) -> dict[str, Any]:
     build(site, "F04")
     with sync_playwright() as playwright:
         page = playwright.chromium.launch(executable_path=chromium(), args=QUIET).new_page()
-        for chapter in sorted(site.glob("notebooks/*.html")):
+        for chapter in [site / "quiz.html", *sorted(site.glob("notebooks/*.html"))]:
             page.goto(chapter.as_uri())
             storage |= page.evaluate(USE_EVERY_CONTROL)
         page.goto((site / "notebooks/10c-your-own-case.html").as_uri())

@@ -27,7 +27,8 @@ html_context = {
     "repository": repository(),
     "situation_links": situation_links,
 }
-html_static_path = ["static", str(Path(frame.__file__).with_name("shared.css"))]
+_SITE = Path(frame.__file__).parent
+html_static_path = ["static", str(_SITE / "shared.css"), str(_SITE / "saved.js")]
 html_css_files = ["shared.css", "book.css"]
 html_js_files = ["book.js"]
 html_copy_source = html_show_copyright = html_use_index = False

@@ -7,6 +7,7 @@ from typing import Any
 from lockcourse.bugs.case import Workers
 from lockcourse.publish.book.widgets import Place, Widget
 from lockcourse.publish.site import embedding
+from lockcourse.publish.site.frame import read_asset
 from lockcourse.publish.site.graph import STATES_MAX, Export, Graph
 from lockcourse.publish.site.php import php_fields
 from lockcourse.workbook.files import ONE_HOUR, chapter_number
@@ -78,7 +79,7 @@ class ChapterStepper:
         )
         return Widget(
             f'<div id="{anchor}">{stepper}</div>',
-            assets=("stepper.css", "widgets.js", "stepper.js"),
+            assets=("stepper.css", "saved.js", "stepper.js"),
             files={
                 path: self._page(anchor),
                 "_static/stepper.js": embedding.script(),
@@ -109,10 +110,10 @@ class ChapterStepper:
             f'<p class="kind"><a href="../notebooks/{chapter}.html#{anchor}">'
             "Back to the chapter</a></p>"
             f'<h1 class="what">{escape(self._title)}</h1>'
-            f'<div data-case="{chapter}">{self.element()}</div>'
+            f'<div data-case="{chapter}">{self.element(progress_id=self._progress_id)}</div>'
         )
         about = self._goal or "Choose which worker runs next, and see what happens."
-        saving = (Path(__file__).parent / "static/widgets.js").read_text("utf-8")
+        saving = read_asset("saved.js")
         return embedding.stepper_page(self._title, content, about=about, book=True, first=saving)
 
     def _export(self, export: Export, schedules: Sequence[str] = ()) -> Graph:

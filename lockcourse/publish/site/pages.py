@@ -75,7 +75,7 @@ def quiz(book: bool = False) -> str:
         content,
         here="quiz.html",
         book=book,
-        scripts=script(read_asset("quiz.js")),
+        scripts=script(read_asset("saved.js"), read_asset("quiz.js")),
         style=read_asset("quiz.css"),
         about=about,
     )

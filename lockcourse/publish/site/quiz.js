@@ -7,7 +7,7 @@ class PullRequest {
 
   constructor(section, onAnswer) {
     this.section = section;
-    this.title = section.dataset.title;
+    this.key = `quiz:${section.dataset.title}`; // in labSaved
     this.right = section.dataset.right.split(" ");
     this.buttons = [...section.querySelectorAll("button")];
     this.lines = section.querySelector(".lines");
@@ -57,6 +57,11 @@ class PullRequest {
     }
   }
 
+  setWarning(text) {
+    const warning = this.section.querySelector(".warning");
+    if (warning.textContent !== text) warning.textContent = text;
+  }
+
   #showPrompt() {
     this.prompt.hidden = !this.lines.classList.toggle("choosing", Boolean(this.isRejected && !this.isFinal));
   }
@@ -80,15 +85,32 @@ class PullRequest {
 customElements.define("lab-quiz", class extends HTMLElement {
   connectedCallback() {
     const sections = [...this.querySelectorAll("[data-right]")];
-    this.questions = sections.map((section) => new PullRequest(section, (question) => this.#reveal(question)));
+    const save = ({ key, answer }) => answer && labSaved.set(key, answer);
+    this.questions = sections.map((section) => new PullRequest(section, save));
+    this.score = this.querySelector(".score");
+    this.resetButton = this.querySelector("[name=reset]");
+    this.resetButton.onclick = () => this.#reset();
+    labSaved.watch(() => this.#show());
   }
 
-  #reveal(question) {
-    if (!question.answer) return;
-    question.setFinal(true);
-    question.setRevealed(true);
+  #show() {
+    for (const question of this.questions) {
+      const saved = labSaved.get(question.key);
+      if (saved || question.answer) question.select(saved); // a rejection that still lacks its line stays
+      question.setFinal(Boolean(question.answer));
+      question.setRevealed(Boolean(question.answer));
+      question.setWarning(labSaved.isStored(question.key) ? "" : labSaved.warning);
+    }
     const answered = this.questions.filter(({ answer }) => answer).length;
-    const score = this.questions.filter(({ isCorrect }) => isCorrect).length;
-    this.querySelector(".score").textContent = `You have answered ${answered} of ${this.questions.length}, with ${score} correct.`;
+    const correct = this.questions.filter(({ isCorrect }) => isCorrect).length;
+    const score = answered ? `You have answered ${answered} of ${this.questions.length}, with ${correct} correct.` : "";
+    if (this.score.textContent !== score) this.score.textContent = score;
+    this.resetButton.hidden = !answered;
+  }
+
+  #reset() {
+    if (!confirm("Delete your answers on this page? Your answers in the chapters are kept.")) return;
+    labSaved.remove((key) => this.questions.some((question) => question.key === key));
+    this.questions[0].section.querySelector("[value=yes]").focus();
   }
 });

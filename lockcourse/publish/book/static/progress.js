@@ -1,12 +1,4 @@
 "use strict";
-/* The reader's progress. As in lockcourse/workbook/progress.py, "tried" and "solved" are separate facts
-   that are only ever added, so a solved item stays solved, and tabs cannot overwrite each other. */
-const PROGRESS_STATES = ["solved", "tried"]; // the first one wins
-
-document.addEventListener("lab:progress", ({ detail: { id, state } }) => {
-  if (id && PROGRESS_STATES.includes(state)) labSaved.set(`progress:${id}.${state}`, "1");
-});
-
 /* The summary line, the list of items, and the buttons to copy the line and to start again. */
 class ProgressPanel extends HTMLElement {
   static #WORDS = { solved: "✓ solved", tried: "tried, not solved yet" };
@@ -56,7 +48,8 @@ class ProgressPanel extends HTMLElement {
     }
     this.querySelector(".total").textContent = `You have solved ${solved} of ${items.length} challenges and exercises.`;
     this.querySelector("samp").textContent = this.line;
-    this.querySelector(".storage").textContent = labSaved.warning || "Your progress stays in this browser, and is sent nowhere.";
+    const { warning } = labSaved;
+    setLiveText(this.querySelector(".unsaved"), warning && `${warning} To keep your progress, export it.`);
     this.#say("");
   }
 
@@ -71,8 +64,8 @@ class ProgressPanel extends HTMLElement {
   }
 
   #reset() {
-    if (!confirm("Delete your progress, predictions and quiz answers in all chapters? Your code and your checklist are kept.")) return;
-    labSaved.remove("progress", "prediction", "quiz");
+    if (!confirm("Delete your progress, predictions and quiz answers on all pages? Your code and your checklist are kept.")) return;
+    labSaved.remove((key) => /^(progress|prediction|quiz):/.test(key));
     this.#say("Your progress, predictions and quiz answers have been deleted.");
   }
 

@@ -14,12 +14,12 @@ customElements.define("lab-review", class extends HTMLElement {
     labSaved.watch(() => this.#show());
   }
 
-  #save({ title, answer }) {
-    labSaved.set(`quiz:${title}`, answer ?? "no");
+  #save({ key, answer }) {
+    labSaved.set(key, answer ?? "no");
   }
 
   #show() {
-    for (const question of [...this.current, ...this.earlier]) question.select(labSaved.get(`quiz:${question.title}`));
+    for (const question of [...this.current, ...this.earlier]) question.select(labSaved.get(question.key));
     const isComplete = this.current.every(({ answer }) => answer);
     for (const question of this.current) {
       const isExplained = this.isPractice && Boolean(question.answer);
@@ -42,7 +42,7 @@ customElements.define("lab-review", class extends HTMLElement {
 
   #count() {
     const answered = this.current.filter(({ answer }) => answer).length;
-    const lacksLine = this.current.findIndex(({ title }) => labSaved.get(`quiz:${title}`) === "no");
+    const lacksLine = this.current.findIndex(({ key }) => labSaved.get(key) === "no");
     const request = lacksLine < 0 ? "" : ` Choose the faulty line of pull request ${lacksLine + 1}.`;
     const note = this.isPractice ? "" : " You can change your answers until you have given them all.";
     return `You have answered ${answered} of ${this.current.length}.${request}${note}`;

@@ -3,4 +3,4 @@
 
 def shared_and(*names: str) -> tuple[str, ...]:
     """Return the assets that every widget needs, followed by `names`."""
-    return ("widgets.css", "widgets.js", *names)
+    return ("widgets.css", "saved.js", "widgets.js", *names)

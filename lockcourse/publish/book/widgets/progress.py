@@ -42,10 +42,12 @@ def _panel(unfolded: bool) -> str:
         '<p class="row"><samp></samp>'
         '<button type="button" name="copy" class="primary">Copy</button></p>'
         '<p class="message" role="status"></p>'
+        '<p class="unsaved bad" role="status"></p>'
         f"{backup.CONTROLS}"
         f"<details{' open' if unfolded else ''}><summary>Challenges and exercises</summary>"
         f"{listing}</details>"
-        '<p class="row"><span class="note storage"></span>'
+        '<p class="row"><span class="note storage">'
+        "Your progress stays in this browser, and is sent nowhere.</span>"
         '<button type="button" name="reset">Start again</button></p>'
         "<noscript><p>Keeping your progress needs JavaScript.</p></noscript></lab-progress>"
     )

@@ -22,7 +22,7 @@ class SlideStepper extends LabStepper {
   get tools() {
     return {
       ...super.tools,
-      solution: () => this.challenge.showSolution(this.challenge.onFix ? undefined : this.parentElement.dataset.solution),
+      solution: () => this.challenge.showSchedule(this.challenge.onFix ? undefined : this.parentElement.dataset.solution),
       code: () => { this.classList.toggle("prefers-code"); },
     };
   }

@@ -13,7 +13,7 @@ class Challenge {
     this.walk.write(schedules[Math.floor(Math.random() * schedules.length)]);
     this.givenSchedule = this.walk.schedule;
     this.solved = new Set(); // the walks on which the reader has reached the goal
-    this.assisted = new Set(); // the walks that show a solution, or what is left of it
+    this.shown = new Map(); // for each walk, the steps of a solution that the reader was shown
     this.winningSchedule = "";
     this.replay = null; // the last attack on the fix: {attack, schedule, problem}
     this.hintsGiven = 0;
@@ -22,8 +22,14 @@ class Challenge {
   get onFix() { return this.walk === this.fix; }
   get masked() { return this.hidden.length > 0; }
 
+  /* Whether the schedule follows a solution that was shown. One different step makes it the reader's own. */
+  get isAssisted() {
+    const shown = this.shown.get(this.walk);
+    return Boolean(shown) && parse(this.walk.schedule).slice(0, shown.length).every((move, index) => move === shown[index]);
+  }
+
   /* Whether the schedule is the reader's own, and not the chapter's or a solution that was shown. */
-  get isOwn() { return !this.assisted.has(this.walk) && (this.onFix || this.walk.schedule !== this.givenSchedule); }
+  get isOwn() { return !this.isAssisted && (this.onFix || this.walk.schedule !== this.givenSchedule); }
 
   /* "tried" or "solved" if the current schedule counts as progress, and otherwise "". */
   get progress() {
@@ -31,21 +37,42 @@ class Challenge {
     return this.walk.violation ? "solved" : "tried";
   }
 
+  /* What a copy of this challenge in another window needs in order to look and continue alike. */
+  get state() {
+    const { onFix, hidden, winningSchedule, replay, hintsGiven } = this;
+    const walks = this.#walks.map((walk) => ({ schedule: walk.schedule, isSolved: this.solved.has(walk), shown: this.shown.get(walk) }));
+    return { walks, onFix, hidden, winningSchedule, replay, hintsGiven };
+  }
+
+  set state({ walks, onFix, hidden, winningSchedule, replay, hintsGiven }) {
+    Object.assign(this, { walk: onFix ? this.fix : this.original, hidden, winningSchedule, replay, hintsGiven });
+    this.solved = new Set(this.#walks.filter((_, index) => walks[index].isSolved));
+    this.shown = new Map(this.#walks.map((walk, index) => [walk, walks[index].shown]));
+    this.#walks.forEach((walk, index) => walk.write(walks[index].schedule));
+  }
+
+  get #walks() { return this.fix ? [this.original, this.fix] : [this.original]; }
+
   /* While lanes are hidden, an impossible step is ignored, because the error would reveal them. */
   play(move) {
     if (this.masked && !this.walk.can(move)) return;
-    if (!this.walk.history.length) this.assisted.delete(this.walk);
+    if (!this.walk.history.length) this.shown.delete(this.walk);
     this.walk.play(move);
   }
 
   write(schedule) {
-    if (parse(schedule).join(" ") !== this.walk.schedule) this.assisted.delete(this.walk);
+    if (parse(schedule).join(" ") !== this.walk.schedule) this.shown.delete(this.walk);
     this.walk.write(schedule);
   }
 
-  showSolution(schedule = this.walk.shortestSchedule) {
-    this.assisted.add(this.walk);
-    this.walk.write(schedule);
+  /* Play steps that the reader has not chosen. If they reach the goal, that is not the reader's win. */
+  showSchedule(schedule = this.walk.shortestSchedule) {
+    try {
+      this.walk.write(schedule);
+    } finally { // a link can go on with an impossible step after it has reached the goal
+      const { violation } = this.walk;
+      if (violation) this.shown.set(this.walk, parse(this.walk.schedule).slice(0, violation.at));
+    }
   }
 
   /* Remember a win, so that an undo cannot lose it. */
@@ -79,7 +106,7 @@ class Challenge {
     const { walk, goal } = this;
     if (this.masked) return [["Hidden:", `${this.hidden.join(", ")}. Click Reveal to see what really happened.`]];
     if (walk.violation) {
-      const heading = this.assisted.has(walk) ? SOLUTION : REACHED;
+      const heading = this.isAssisted ? SOLUTION : REACHED;
       const outcome = goal ? [heading, walk.score("winning")] : [VIOLATED, walk.score()];
       return [outcome, this.latestEvent];
     }

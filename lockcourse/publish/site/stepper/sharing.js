@@ -27,7 +27,8 @@ async function toPng(file) {
 
 /* Download the timeline as "svg" or "png", and return the file's name. */
 async function saveTimeline({ name, title, caption }, { walk, onFix }, kind) {
-  const text = onFix ? { foot: [`${title}, with the fix: ${walk.schedule}`] } : { caption, foot: [`${title}: ${walk.schedule}`] };
+  const schedule = `Schedule${onFix ? ", with the fix" : ""}: ${walk.schedule}`;
+  const text = onFix ? { foot: [title, schedule] } : { caption, foot: title === caption ? [schedule] : [title, schedule] };
   const file = new Blob([new Timeline(walk, text).svg], { type: "image/svg+xml" });
   const download = `${name}${onFix ? "-fix" : ""}-${walk.schedule.replace(/[^A-Za-z0-9]/g, "") || "start"}.${kind}`;
   createElement("a", { download, href: URL.createObjectURL(kind === "svg" ? file : await toPng(file)) }).click();

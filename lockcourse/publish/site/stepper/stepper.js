@@ -6,6 +6,7 @@
    lab:answered  the reader has reached the goal, or revealed the hidden lanes */
 
 const MESSAGE_CLASSES = { [REACHED]: "ll-reached", [STOPPED]: "ll-reached", [SOLUTION]: "ll-shown", [VIOLATED]: "ll-violated", "Error:": "ll-violated" };
+const SHOWN_NOTE = "This schedule was shown to you, so it does not count as your win. Click Restart, and choose the steps yourself.";
 let stepperCount = 0;
 
 class LabStepper extends HTMLElement {
@@ -20,7 +21,7 @@ class LabStepper extends HTMLElement {
     this.listen();
     this.show();
     if ("php" in this.settings.graph) this.followLanguage(); // the bug catalogue is only in Python
-    if (this.settings.progressId) labSaved.watch(() => this.showGoal()); // from the book's widgets.js
+    if (this.settings.progressId) labSaved.watch(() => this.showGoal()); // from saved.js
     // An element in a closed fold has no size yet. Drawing resizes it, so that waits for a frame.
     new ResizeObserver(() => requestAnimationFrame(() => this.fit())).observe(this);
   }
@@ -48,7 +49,7 @@ class LabStepper extends HTMLElement {
       restart: () => challenge.walk.restart(),
       hint: () => ["Hint:", challenge.nextHint()],
       counts: () => ["Count:", challenge.walk.graph.counts],
-      solution: () => challenge.showSolution(),
+      solution: () => challenge.showSchedule(),
       fix: () => challenge.switchCode(),
       language: () => labLanguage.choose(challenge.walk.isPhp ? "python" : "php"),
       reveal: () => {
@@ -92,15 +93,12 @@ class LabStepper extends HTMLElement {
     if (state === "solved") this.send("lab:answered");
   }
 
-  /* Show the schedule of a link. If it reaches the goal, that is not the reader's win. */
+  /* Show the schedule of a link. */
   open(schedule, onFix) {
     const { challenge } = this;
     challenge.walk = (onFix && challenge.fix) || challenge.original;
     this.part("input").value = schedule;
-    this.attempt(() => {
-      challenge.write(schedule);
-      if (challenge.walk.violation) challenge.showSolution(schedule);
-    });
+    this.attempt(() => challenge.showSchedule(schedule));
   }
 
   attempt(action) {
@@ -154,8 +152,18 @@ class LabStepper extends HTMLElement {
     const { goal, onFix, solved, walk } = this.challenge, banner = this.part(".ll-goal");
     banner.hidden = !goal;
     banner.firstChild.replaceChildren(createElement("b", {}, onFix ? "Same goal, against the fix:" : "Goal:"), ` ${goal}`);
-    const { progressId } = this.settings, solvedEarlier = progressId && !onFix && labSaved.get(`progress:${progressId}.solved`);
-    banner.classList.toggle("ll-won", solved.has(walk) || Boolean(solvedEarlier));
+    // Where a win counts as progress, only the saved progress says "Solved", so that the two always agree.
+    const fact = this.settings.progressId && !onFix && `progress:${this.settings.progressId}.solved`;
+    banner.classList.toggle("ll-won", fact ? Boolean(labSaved.get(fact)) : solved.has(walk));
+    const note = this.part(".ll-progress"), text = fact ? this.progressNote(fact) : "";
+    if (note.textContent !== text) note.textContent = text; // or a screen reader would repeat it
+  }
+
+  /* Why a win is not among the reader's saved progress, or "". */
+  progressNote(fact) {
+    if (labSaved.get(fact)) return labSaved.isStored(fact) ? "" : `Your win is not saved. ${labSaved.warning}`;
+    const { walk, isAssisted } = this.challenge;
+    return walk.violation && isAssisted ? SHOWN_NOTE : "";
   }
 
   showTools() {
