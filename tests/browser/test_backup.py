@@ -85,7 +85,7 @@ def test_everything_that_a_release_saved_moves_to_an_empty_browser(start):
     assert json.loads(file)["entries"] == before and len(before) == len(saved)
 
     page = start({})
-    assert re.fullmatch(r"Added .*\d+ edited cells.*\d+ quiz answers.*", import_(page, file))
+    assert re.fullmatch(r"(?s)Added .*\d+ edited cells.*\d+ quiz answers.*", import_(page, file))
     assert stored(page) == before
     expect(page.locator("dialog samp")).to_contain_text("00 ✓")
     expect(page.locator(f'[data-key="{CELL}"] .lab-code')).to_have_text(before[CELL]["text"])
@@ -120,20 +120,67 @@ def test_an_import_keeps_the_browsers_work_and_offers_the_files(start):
     theirs = {QUIZ: "yes", "locklab:checklist": "name=Theirs"}
     file = backup(added | theirs | {CELL: {"text": MARKUP, "earlier": ["old", "mine", "older"]}})
     report = import_(page, file)
-    assert "Added 1 progress mark and 1 checklist draft." in report
+    assert "Added progress on 1 challenge or exercise and 1 checklist draft." in report
     assert "other code for 1 edited cell" in report
-    assert "differs in 1 quiz answer and 1 checklist draft, so this browser's version" in report
+    assert "differs in 1 quiz answer, so this browser's version" in report
     merged = own | added | {CELL: draft | {"earlier": ["old", "older", MARKUP]}}
     assert stored(page) == merged
     assert "Added" not in import_(page, file) and stored(page) == merged
-    link = page.get_by_role("link", name="Open the file's checklist")
-    assert link.get_attribute("href") == "../decide.html#name=Theirs"
 
     page.keyboard.press("Escape")
     cell = page.locator(f'[data-key="{CELL}"]')
     cell.locator("[name=restore]").dispatch_event("click")
     assert cell.locator(".lab-code").text_content() == MARKUP
     assert "mine" in stored(page)[CELL]["earlier"]
+
+
+def test_reports_count_the_readers_work_and_last_until_it_changes(start):
+    def with_case(name):
+        return {"lock-lab-draft": f"name={name}", "locklab:checklist": f"name={name}&view=record"}
+
+    page = start(with_case("Mine") | {SOLVED: "1", SOLVED.replace("solved", "tried"): "1"})
+    status, before = page.locator("dialog lab-backup [role=status]"), stored(page)
+    export(page)
+    assert "Exported progress on 1 challenge or exercise and 1 checklist draft as" in (
+        status.inner_text()
+    )
+    file = backup(with_case("Theirs"))
+    report = import_(page, file)
+    assert report.startswith("Added 1 checklist draft.") and "differs" not in report
+    assert import_(page, file).startswith("This browser already has everything")
+    ((key, value),) = stored(page).items() - before.items()
+    assert re.fullmatch(r"lock-lab-draft:\d+", key) and value == "name=Theirs"
+
+    page.once("dialog", lambda question: question.accept())
+    page.get_by_role("dialog").get_by_role("button", name="Start again").press("Enter")
+    assert status.inner_text() == ""
+
+
+def test_the_quiz_page_keeps_its_answers_with_the_readers_other_work(start, book):
+    def open_quiz():
+        page.goto((book / "quiz.html").as_uri())
+        return page.locator("#score").inner_text()
+
+    page = start({QUIZ: "1"})  # from chapter 00, whose answers this page must not reveal
+    page.on("dialog", lambda question: question.accept())
+    assert open_quiz() == ""
+    change = page.get_by_role("region", name="Ship an order")
+    change.get_by_role("button", name="Merge it", exact=True).press("Enter")
+    score = "You have answered 1 of 6, with 0 correct."
+    assert open_quiz() == score and change.locator(".mark").inner_text() == "✗ Not quite."
+    saved = stored(page)
+    assert saved == {QUIZ: "1", f"{QUIZ}:page": "yes"}
+    page.get_by_role("button", name="Start this quiz again").press("Enter")
+    assert stored(page) == {QUIZ: "1"} and change.locator(".answer").is_hidden()
+    page.evaluate(FILL_STORAGE, 0)
+    change.get_by_role("button", name="Merge it", exact=True).press("Enter")
+    assert "lasts only until you leave the page" in change.inner_text()
+
+    file = export(start(saved))
+    page.get_by_role("dialog").get_by_role("button", name="Start again").press("Enter")
+    assert stored(page) == {}
+    assert import_(page, file) == "Added 2 quiz answers."
+    assert open_quiz() == score
 
 
 def test_a_bad_file_is_explained_and_changes_nothing(start, tmp_path):
@@ -190,6 +237,8 @@ def test_with_full_storage_an_import_changes_nothing_and_an_export_has_unsaved_w
     page.locator(f'[data-key="{CELL}"] [name=reset]').dispatch_event("click")
     page.locator('[data-title="Ship an order"] [value=yes]').dispatch_event("click")
     assert stored(page) == before
+    warning = page.get_by_role("dialog").get_by_text("lasts only until you leave the page")
+    assert warning.bounding_box()["y"] < page.locator("dialog [name=export]").bounding_box()["y"]
     entries = json.loads(export(page))["entries"]
     assert entries[QUIZ] == "yes" and entries[CELL]["earlier"] == ["old", "mine"]
 

@@ -10,22 +10,39 @@
   const FORMAT = "locklab-saved-work";
   const VERSION = 1;
   const MAX_BYTES = 20e6; // more than the export of a full localStorage
-  const CHECKLIST_KEYS = ["locklab:checklist", "lock-lab-draft"];
-  /* What the report calls the entries whose keys start in this way. The first match counts. */
-  const NOUNS = [
-    ["locklab:code:", "edited cell"],
-    ["locklab:progress:", "progress mark"],
-    ["locklab:prediction:", "prediction"],
-    ["locklab:quiz:", "quiz answer"],
-    ...CHECKLIST_KEYS.map((key) => [key, "checklist draft"]),
-    ["", "setting"],
+  /* The checklist's cases (see lockcourse/checklist/web/drafts.js), and the one that is open in the chapters. */
+  const CASE_KEY = "lock-lab-draft";
+  const OPEN_CASE_KEY = "locklab:checklist";
+  const plural = (noun) => (count) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+  /* The kinds of entry. The first one whose `start` matches the key counts. The report counts what the reader
+     has made, which can take several entries, so `identify` names that thing, or returns "" if there is none. */
+  const KINDS = [
+    { start: "locklab:code:", describe: plural("edited cell") },
+    {
+      start: "locklab:progress:",
+      identify: ({ key }) => key.replace(/\.(tried|solved)$/, ""),
+      describe: (count) => `progress on ${count} ${count === 1 ? "challenge or exercise" : "challenges or exercises"}`,
+    },
+    { start: "locklab:prediction:", describe: plural("prediction") },
+    { start: "locklab:quiz:", describe: plural("quiz answer") },
+    { start: [CASE_KEY, OPEN_CASE_KEY], identify: ({ value }) => caseIn(value), describe: plural("checklist draft") },
+    { start: "", describe: plural("setting") },
   ];
 
   /* Other sites can share the host name, and therefore the storage. */
   const isOurs = (key) => /^(locklab:|lock-lab-)/.test(key);
   const isDraft = (key) => key.startsWith("locklab:code:");
+  const isCase = (key) => key.startsWith(CASE_KEY) || key === OPEN_CASE_KEY;
+  const kindOf = (key) => KINDS.find(({ start }) => [start].flat().some((text) => key.startsWith(text)));
   const isObject = (value) => Object(value) === value && !Array.isArray(value);
   const element = (tag, textContent, more = {}) => Object.assign(document.createElement(tag), { textContent, ...more });
+
+  /* The fragment of a checklist's link, without the parameters that only choose the screen. */
+  function caseIn(fragment) {
+    const parameters = new URLSearchParams(fragment);
+    for (const name of ["view", "ask", "current"]) parameters.delete(name);
+    return parameters.toString();
+  }
 
   /* Include what the browser has refused to store, because an export is then the only way to keep it. */
   function savedEntries() {
@@ -114,16 +131,32 @@
     return { outcome: "both", text: JSON.stringify({ ...own, earlier: [...(own.earlier ?? []), ...unknown] }) };
   }
 
+  const casesAmong = (entries) => new Set(entries.filter(([key]) => isCase(key)).map(([, value]) => caseIn(value)));
+
+  /* Like `merge`, but a case whose key is in use gets another, because the checklist keeps any number of them.
+     `known` has the cases from before the import. */
+  function mergeCase(key, value, known) {
+    const outcome = known.has(caseIn(value)) ? "same" : "added";
+    const own = labSaved.unsaved.get(key) ?? localStorage.getItem(key);
+    if (value && !own) return { outcome, text: value };
+    const listed = casesAmong(Object.entries(localStorage).filter(([other]) => other !== OPEN_CASE_KEY));
+    if (outcome === "same" || !caseIn(value) || listed.has(caseIn(value))) return { outcome };
+    let time = Date.now();
+    while (localStorage.getItem(`${CASE_KEY}:${time}`) !== null) time += 1;
+    return { outcome, text: value, target: `${CASE_KEY}:${time}` };
+  }
+
   /* Store all the entries or none, and return them with their outcomes. */
   function store(entries) {
     const replaced = [];
     try {
+      const known = casesAmong(Object.entries(savedEntries()));
       return entries.map(([key, value]) => {
-        const { outcome, text } = merge(key, value);
+        const { outcome, text, target = key } = isCase(key) ? mergeCase(key, value, known) : merge(key, value);
         if (text !== undefined) {
-          const old = localStorage.getItem(key);
-          localStorage.setItem(key, text);
-          replaced.push([key, old]);
+          const old = localStorage.getItem(target);
+          localStorage.setItem(target, text);
+          replaced.push([target, old]);
         }
         return { key, value, outcome };
       });
@@ -138,12 +171,12 @@
     }
   }
 
-  /* For example, "2 edited cells and 1 prediction". */
-  function counted(keys) {
-    const nouns = keys.map((key) => NOUNS.find(([start]) => key.startsWith(start))[1]);
-    const parts = [...new Set(nouns)].map((noun) => {
-      const count = nouns.filter((other) => other === noun).length;
-      return `${count} ${noun}${count === 1 ? "" : "s"}`;
+  /* For example, "2 edited cells and 1 prediction", or "" if the entries hold nothing. */
+  function counted(entries) {
+    const parts = KINDS.flatMap((kind) => {
+      const ofThisKind = entries.filter(({ key }) => kindOf(key) === kind);
+      const things = new Set(ofThisKind.map(kind.identify ?? (({ key }) => key)).filter(Boolean));
+      return things.size ? [kind.describe(things.size)] : [];
     });
     return new Intl.ListFormat("en-GB").format(parts);
   }
@@ -155,19 +188,14 @@
       kept: (what) => `The file differs in ${what}, so this browser's version was kept.`,
     };
     const lines = Object.entries(sentences).flatMap(([wanted, sentence]) => {
-      const keys = results.filter(({ outcome }) => outcome === wanted).map(({ key }) => key);
-      return keys.length ? [element("p", sentence(counted(keys)))] : [];
+      const what = counted(results.filter(({ outcome }) => outcome === wanted));
+      return what ? [sentence(what)] : [];
     });
-    if (!lines.length) return [element("p", "This browser already has everything that is in the file.")];
-    const checklists = results.filter(({ key, outcome }) => outcome === "kept" && CHECKLIST_KEYS.includes(key));
-    return [...lines, ...[...new Set(checklists.map(({ value }) => value))].map(checklistLink)];
-  }
-
-  /* The site has room for only one draft, but a link can hold another. */
-  function checklistLink(fragment) {
-    const line = element("p", ". If you continue there, it replaces this browser's draft, so download that record first.");
-    line.prepend(element("a", "Open the file's checklist", { href: `../decide.html#${fragment}` }));
-    return line;
+    if (results.some(({ key, value, outcome }) => outcome === "added" && isCase(key) && caseIn(value))) {
+      lines.push("The checklist's start page lists your drafts.");
+    }
+    if (!lines.length) lines.push("This browser already has everything that is in the file.");
+    return lines.map((line) => element("p", line));
   }
 
   customElements.define("lab-backup", class extends HTMLElement {
@@ -179,18 +207,20 @@
         if (input.files.length) await this.#import(input.files[0]);
         input.value = ""; // so that the same file can be chosen again
       };
+      labSaved.watch(() => this.querySelector("[role=status]").replaceChildren()); // any change outdates a report
     }
 
     #export() {
       const entries = savedEntries();
-      if (!Object.keys(entries).length) return this.#say(element("p", "This browser has saved nothing yet, so there is nothing to export."));
+      const what = counted(Object.entries(entries).map(([key, value]) => ({ key, value })));
+      if (!what) return this.#say(element("p", "This browser has saved nothing yet, so there is nothing to export."));
       const exported = new Date().toISOString();
       const text = `${JSON.stringify({ format: FORMAT, version: VERSION, exported, entries }, null, 2)}\n`;
       const download = `lock-lab-saved-work-${exported.slice(0, 10)}.json`;
       const href = URL.createObjectURL(new Blob([text], { type: "application/json" }));
       element("a", "", { href, download }).click();
       setTimeout(() => URL.revokeObjectURL(href), 60_000);
-      this.#say(element("p", `Exported ${counted(Object.keys(entries))} as ${download}.`));
+      this.#say(element("p", `Exported ${what} as ${download}.`));
     }
 
     async #import(file) {
