@@ -139,6 +139,7 @@ def _environment() -> jinja2.Environment:
     environment.filters.update(
         markdown=_markdown,
         highlight=listings.highlight,
+        in_both_languages=listings.in_both_languages,
         compact=listings.compact,
         plain_phpredis=listings.plain_phpredis,
         excerpt=listings.excerpt,

@@ -8,6 +8,7 @@ from pygments.formatters import HtmlFormatter
 from pygments.lexers import get_lexer_by_alias
 
 from lockcourse.workbook.files import WorkbookError
+from locklab.drawing.stepper.page import in_php_words
 
 _COMMENT_STARTS = ("#", "//", "/**")
 
@@ -44,6 +45,21 @@ def highlight(code: str, language: str, numbered: bool = False, mark: str = "") 
         f'<pre style="--lines:{len(lines)};--columns:{columns}" data-language="{language.lower()}">'
         f'<span class="listing">{html}</span></pre>\n'
     )
+
+
+def in_both_languages(html: str) -> str:
+    """Let the deck's switch spell a worker's results, such as `returned True`, as PHP does."""
+
+    def switched(line: str) -> str:
+        versions = {"python": line, "php": in_php_words(line)}
+        if versions["php"] == line:
+            return line
+        return "".join(
+            f'<span data-switched data-language="{language}">{text}</span>'
+            for language, text in versions.items()
+        )
+
+    return re.sub(r"[^<>\n]+", lambda text: switched(text[0]), html)
 
 
 def compact(code: str) -> str:

@@ -10,7 +10,7 @@ function showLanguage(language) {
   for (const stepper of document.querySelectorAll("slide-stepper")) stepper.showLanguage(language);
 }
 
-/* Storing the choice also passes it to the speaker view and to the kit's other pages. */
+/* Storing the choice also passes it to the kit's other pages. */
 function chooseLanguage(language) {
   showLanguage(language);
   try { localStorage.setItem(LANGUAGE_SETTING, language); } catch { /* it then lasts until a reload */ }

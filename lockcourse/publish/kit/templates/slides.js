@@ -32,6 +32,15 @@ class SlideStepper extends LabStepper {
     super.listen();
   }
 
+  /* Everything that the speaker view's copy of this stepper must show. */
+  get state() { return { challenge: this.challenge.state, prefersCode: this.classList.contains("prefers-code"), message: this.message }; }
+
+  set state({ challenge, prefersCode, message }) {
+    this.challenge.state = challenge;
+    this.classList.toggle("prefers-code", prefersCode);
+    this.show(message);
+  }
+
   /* Handle a key wherever the focus is, and return whether it belongs to the stepper. */
   press(keyCode) {
     const step = STEP_KEYS[keyCode];
@@ -50,6 +59,7 @@ class SlideStepper extends LabStepper {
     this.classList.toggle("started", walk.history.length > 0);
     this.classList.toggle("running", walk.history.length > 0 && !prefersCode);
     const reason = walk.violation && findDamage(new Story(walk), walk.violation)?.reason;
+    this.message = message;
     super.show(message);
     this.tool("code").ariaPressed = String(prefersCode);
     if (reason && !message) this.part(".ll-status").lastChild.replaceChildren(reason);
@@ -109,6 +119,8 @@ for (const content of document.querySelectorAll(".content:has(.sliders)")) {
   showLease(content);
 }
 
+{% include "speaker-view.js" %}
+
 /* A control keeps the focus only if it was reached with Tab. After a click, the keys and a remote
    control still turn the slides. */
 window.addEventListener("click", (event) => {
@@ -123,8 +135,6 @@ function offerToStepper(event) {
   if (!isPlainKey(event) || document.activeElement.matches("input")) return false;
   if (!Reveal.getCurrentSlide().querySelector("slide-stepper")?.press(event.keyCode)) return false;
   event.preventDefault?.();
-  // The speaker view sends keys to its own copy of the deck, and passes only the slide's position on.
-  if (Reveal.isSpeakerNotes()) parent.opener?.postMessage(JSON.stringify({ method: "triggerKey", args: [event.keyCode] }), "*");
   return true;
 }
 
@@ -145,5 +155,5 @@ Reveal.initialize({
   keyboardCondition: (event) => !offerToStepper(event),
 });
 Reveal.addKeyBinding({ keyCode: 88, key: "X", description: "Switch between Python and PHP" }, () => {
-  chooseLanguage(document.documentElement.dataset.deckLanguage === "php" ? "python" : "php");
+  document.querySelector(".languages [aria-pressed=false]").click();
 });
