@@ -162,7 +162,6 @@ def marks(notebook: Path, cell_id: str) -> list[pytest.MarkDecorator]:
     return [pytest.mark.needs("postgresql", *programs.split()), pytest.mark.slow]
 
 
-@pytest.mark.sample(16)
 @pytest.mark.parametrize(
     "mutant",
     [
