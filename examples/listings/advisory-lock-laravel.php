@@ -1,5 +1,5 @@
 <?php
-// Chapter 05b's advisory lock, as the body of a Laravel method that has a $name and a
+// MySQL's advisory lock, as the body of a Laravel method that has a $name and a
 // callable $work.
 //
 // It acquires the lock inside the transaction, and still releases it after the commit.

@@ -1,5 +1,5 @@
 <?php
-// Chapter 05b's advisory lock with PDO. It needs transaction() from
+// MySQL's advisory lock with PDO. It needs transaction() from
 // docs/library-notes.md#pdo. The lock belongs to the connection, so the code releases
 // it, after the commit.
 //

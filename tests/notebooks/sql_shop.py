@@ -1,6 +1,13 @@
 """The shop's tables and a PHP harness, shared by the tests of chapters 05 and 05b."""
 
+import re
+
 import pytest
+
+from tests.notebooks.contents import LIBRARY_NOTES, prose
+
+#: The statements with which the library notes limit a row lock's wait and hold on PostgreSQL.
+POSTGRESQL_LIMITS = re.findall("`(SET LOCAL .*?)`", prose(LIBRARY_NOTES))
 
 SCHEMA = (
     "CREATE TABLE customers (id INT PRIMARY KEY, credit INT CHECK (credit < 999), version INT)",
@@ -11,8 +18,6 @@ SCHEMA = (
     "INSERT INTO products VALUES (1, 3)",
     "CREATE TABLE reservations (customer_id INT, product_id INT)",
     "CREATE TABLE invoices (id INT PRIMARY KEY, customer_id INT, due INT)",
-    "CREATE TABLE refunds (id INT PRIMARY KEY, customer_id INT, amount INT)",
-    "INSERT INTO refunds VALUES (1, 1, 30), (2, 1, 5)",
 )
 
 HARNESS = r"""

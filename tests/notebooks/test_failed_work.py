@@ -43,23 +43,18 @@ def test_a_purchase_that_outlasts_its_lock_keeps_its_outcome(fails, caplog):
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.parametrize(
-    ("chapter", "locked", "work"),
-    [("05", "lock_around_transaction", "buy"), ("05b", "pay_later_get_lock", "invoice_and_commit")],
-)
-def test_the_next_transaction_does_not_commit_failed_work(chapter, locked, work):
+def test_the_next_transaction_does_not_commit_failed_work():
     def write_and_throw(me):
-        if work == "buy":  # In 05b, the caller begins.
-            me.shared.db.execute("BEGIN")
+        me.shared.db.execute("BEGIN")
         me.shared.db.execute("UPDATE customers SET credit = 70")
         raise WorkError
 
-    names = definitions(chapter, f"{locked}, database, CUSTOMERS")
-    names[work], function = write_and_throw, names[locked]
+    names = definitions("05", "lock_around_transaction, database, CUSTOMERS")
+    names["buy"] = write_and_throw
 
     def worker(me):
         try:
-            function(me)
+            names["lock_around_transaction"](me)
         except WorkError:
             me.shared.db.execute("COMMIT")  # MySQL does this at the next BEGIN.
             me.shared.db.execute("UPDATE customers SET credit = credit + 1")  # The next request.

@@ -21,12 +21,10 @@ TABLES = {
     "redemptions (code VARCHAR(20) PRIMARY KEY, customer_id INT)": "('other', 1)",
     "payments (id VARCHAR(20) PRIMARY KEY, customer_id INT, amount INT)": "('other', 1, 1)",
     "reservations (customer_id INT, product_id INT)": "(1, 7)",
-    "refunds (id INT PRIMARY KEY)": "(1), (2)",
 }
 # A fencing token may advance without a purchase, so it is left out.
 CONTENTS = """SELECT credit, version, stock, price, (SELECT COUNT(*) FROM redemptions),
-    (SELECT COUNT(*) FROM payments), (SELECT COUNT(*) FROM refunds),
-    (SELECT COUNT(*) FROM reservations) FROM customers, products"""
+    (SELECT COUNT(*) FROM payments), (SELECT COUNT(*) FROM reservations) FROM customers, products"""
 
 
 class Driver(NamedTuple):
@@ -64,12 +62,6 @@ DRIVERS = {
         """$name = uniqid();
         $work = fn () => DB::scalar('SELECT IS_USED_LOCK(?) = CONNECTION_ID()', [$name])
             && DB::table('customers')->decrement('credit') === 1; %s return $result;""",
-    ),
-    "05b-claim": Driver(
-        "05b",
-        "DB::table('refunds')",
-        "return DB::transaction(function () { %s"
-        " return DB::table('refunds')->delete($job->id) === 1; });",
     ),
     "hour-purchase": Driver("one", "$bought = DB::", "%s return $bought;"),
     "10-payment": Driver("10", "DB::table", "%s creditPayment('pay_7', 1, 50); return true;"),

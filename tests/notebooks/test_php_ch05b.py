@@ -93,20 +93,3 @@ def test_get_lock_survives_commit_and_rollback(shop):
             $out[] = $other->query("SELECT GET_LOCK('$end', 0)")->fetchColumn();
         }
     """) == [0, 0]
-
-
-def test_claimed_refund_is_skipped_until_its_transaction_rolls_back(shop):
-    claim = listing("05b", "DB::table('refunds')")
-    assert shop(
-        f"$claim = function () {{ {claim} return $job?->id; }};",
-        """
-        foreach ([1, 2] as $id) {
-            $other->beginTransaction();
-            $other->query("SELECT * FROM refunds WHERE id = 1 FOR UPDATE");
-            $other->query("SELECT * FROM refunds WHERE id = $id FOR UPDATE");
-            $out[] = DB::transaction($claim);
-            $other->rollBack();
-        }
-        $out[] = DB::transaction($claim);
-        """,
-    ) == [2, None, 1]

@@ -1,4 +1,4 @@
-"""Compare chapter 05's picture of a hung holder with a PostgreSQL whose timeouts really run."""
+"""Try the library notes' timeouts on a hung holder, in `many_requests` and on a real PostgreSQL."""
 
 import re
 import time
@@ -10,13 +10,17 @@ from types import SimpleNamespace
 import psycopg
 import pytest
 
-from labkit import many_requests
-from tests.notebooks.test_php_ch05 import python_cell
+from labkit import many_requests, postgres
+from tests.notebooks.sql_shop import POSTGRESQL_LIMITS
 
 pytestmark = [pytest.mark.repeat, pytest.mark.needs("postgresql")]
 
 #: Events whose order decides an outcome are 0.25 s apart, or more.
 MAX_DELAY_S = 0.2
+STOCK = [
+    "CREATE TABLE products (id INT PRIMARY KEY, stock INT)",
+    "INSERT INTO products VALUES (1, 100)",
+]
 
 
 def real_outcomes(database, handler, requests, per_second):
@@ -48,18 +52,26 @@ def real_outcomes(database, handler, requests, per_second):
 
 @pytest.mark.parametrize("setting, extra_sales", [("statement_timeout", 0), ("lock_timeout", 1)])
 def test_the_picture_matches_a_real_server_only_with_statement_timeout(real, setting, extra_sales):
-    chapter, arguments = {}, {}
-    exec(python_cell("def database"), chapter)
-    chapter["many_requests"] = lambda designs, **options: arguments.update(options)
-    exec(python_cell("def sell_optimistic"), chapter)
-    exec(python_cell("LIMITS = [").replace("statement_timeout", setting), chapter)
-    handler = chapter["designs"]["With limits"]
+    def sell(me):
+        db = me.shared.db
+        db.execute("BEGIN")
+        for statement in POSTGRESQL_LIMITS:
+            db.execute(statement.replace("statement_timeout", setting))
+        stock = db.execute("SELECT stock FROM products WHERE id = 1 FOR UPDATE").value
+        me.work(12 if me.name == "A" else 0.1)
+        db.execute("UPDATE products SET stock = ? WHERE id = 1", stock - 1)
+        db.execute("COMMIT")
+        return "sold"
 
-    picture = many_requests(handler, **arguments)
+    def setup(lab):
+        lab.shared.db = postgres(*STOCK)
+
+    traffic = {"requests": 8, "per_second": 0.8}
+    picture = many_requests(sell, setup=setup, **traffic)
     counts = re.findall(r"(\d+) (?:returned '|failed with )(\w+)", picture.alt)
     drawn = Counter({outcome: int(count) for count, outcome in counts})
-    database = real("PostgreSQL", *chapter["STOCK"])
-    outcomes = real_outcomes(database, handler, arguments["requests"], arguments["per_second"])
+    database = real("PostgreSQL", *STOCK)
+    outcomes = real_outcomes(database, sell, **traffic)
 
     assert drawn["sold"] == 5
     assert outcomes - drawn == Counter(sold=extra_sales)
