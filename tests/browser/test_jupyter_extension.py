@@ -26,6 +26,14 @@ from labkit.charts import Chart
 print("An earlier output")
 Chart(Figure(), "18 lost locks")
 """
+SLOW_REQUESTS = """() => {
+    const {send} = WebSocket.prototype;
+    WebSocket.prototype.send = function (message) {
+        send.call(this, message);
+        const end = performance.now() + 300;
+        while (performance.now() < end);
+    };
+}"""
 TIMELINE = """
 def count(me):
     for _ in range(5):
@@ -122,7 +130,7 @@ def test_shift_enter_shows_the_text_below_a_tall_output_before_moving_on(page, o
     expect(page.locator(".jp-Cell:focus")).to_contain_text("The conclusion.")
 
 
-def test_keys_in_a_widget_save_and_move_on_but_do_not_edit(page, open_chapter, clone):
+def test_keys_in_a_widget_save_and_move_on_but_do_not_edit(page, open_chapter, clone, program):
     sources = [STEPPER, "labkit.checklist()", "'The end'"]
     open_chapter(*map(new_code_cell, sources))
     page.evaluate(RUN_ALL)
@@ -130,32 +138,75 @@ def test_keys_in_a_widget_save_and_move_on_but_do_not_edit(page, open_chapter, c
     for part in (page.get_by_role("button", name="Hint"), page.locator(".ll-goal")):
         part.click()
         page.keyboard.press("b")
-    page.locator(".ll-widget").nth(1).locator("input, textarea").first.click()
-    with page.expect_response(
-        lambda reply: reply.request.method == "PUT" and ".ipynb" in reply.url
-    ):
-        page.keyboard.press("Control+s")
+    for field in page.get_by_label("Schedule", exact=True), page.get_by_label("Describe what"):
+        field.click()
+        with page.expect_response(
+            lambda reply: reply.request.method == "PUT" and ".ipynb" in reply.url
+        ):
+            page.keyboard.press("Control+s")
     saved = nbformat.read(clone / "my-notebooks" / "01.ipynb", 4)
     assert [cell.source for cell in saved.cells] == sources
     page.keyboard.press("Shift+Enter")
     expect(page.locator(".jp-Cell:focus")).to_contain_text("The end")
     page.keyboard.press("b")
     expect(page.locator(".jp-Cell")).to_have_count(4)
+    check_that_the_steppers_code_has_its_own_row_in_a_narrow_window(page)
+    if program == "lab_server":  # Jupyter Notebook opens each file in a tab of its own.
+        check_that_the_checklists_chapter_opens_in_this_window(page, clone)
+
+
+def check_that_the_steppers_code_has_its_own_row_in_a_narrow_window(page):
+    panes = page.locator(".ll-panes")
+    panes.evaluate("node => node.style.width = '480px'")  # as in 900 px, beside the file browser
+    assert panes.locator(".ll-source").bounding_box()["width"] == 480
+
+
+def check_that_the_checklists_chapter_opens_in_this_window(page, clone):
+    chapter = clone / "my-notebooks" / "05-let-the-database-decide.ipynb"
+    nbformat.write(new_notebook(), chapter)
+    for name in "Browse all", "Conditional update":
+        page.get_by_role("button", name=name).first.press("Enter")
+    page.get_by_role("link", name="Chapter 05 of the workbook").press("Enter")
+    expect(page.get_by_role("tab", name=chapter.name)).to_be_visible()
+    assert page.context.pages == [page]
 
 
 def test_a_reset_shows_in_the_open_notebook_but_keeps_unsaved_edits(page, open_chapter, clone):
     open_chapter(new_code_cell("import labkit"))
     file = clone / "my-notebooks" / "01.ipynb"
-    editor = page.locator(".jp-Cell .cm-content")
-    editor.fill("unsaved")
-    write_atomically(file, file.read_text())
-    reload = page.get_by_role("alert").get_by_role("button", name="Reload")
-    expect(reload).to_be_visible()
-    expect(editor).to_have_text("unsaved")
-    reload.click()
+    fresh = file.read_text()
+    editor, notices = page.locator(".jp-Cell .cm-content"), page.get_by_role("alert")
+
+    def source(name):
+        return nbformat.read(file.with_name(name), 4).cells[0].source
+
+    file.with_name("01.old-1.ipynb").write_text(fresh)
+    editor.fill("unsaved  # labkit")
+    run_from_the_menu(page)
+    expect(notices.get_by_text("NameError")).to_be_visible()
+    page.route("**/01.old-*", lambda route: route.fulfill(status=500))
+    write_atomically(file, fresh)
+    expect(notices.get_by_text("a backup failed")).to_be_visible()
+    expect(editor).to_contain_text("unsaved")
+
+    page.unroute("**/01.old-*")
+    expect(notices.get_by_text("Your unsaved version is now 01.old-2.ipynb")).to_be_visible()
     expect(editor).to_have_text("import labkit")
-    write_atomically(file, file.read_text().replace("import labkit", "fresh"))
-    expect(editor).to_have_text("fresh")
+    expect(notices).to_have_count(1)
+    assert source("01.old-1.ipynb") == "import labkit"
+    assert source("01.old-2.ipynb") == "unsaved  # labkit"
+
+    editor.fill("saved too late")
+    write_atomically(file, fresh.replace("import labkit", "fresh"))
+    page.evaluate(f"{PANEL}.context.save()")
+    assert (source("01.ipynb"), source("01.old-3.ipynb")) == ("fresh", "saved too late")
+
+    write_atomically(file, fresh)
+    expect(editor).to_have_text("import labkit")
+    page.evaluate(f"{PANEL}.model.setMetadata('opened', true)")  # as a kernel does when it starts
+    write_atomically(file, fresh + "\n")
+    page.wait_for_function(f"!{PANEL}.model.dirty")
+    assert not file.with_name("01.old-4.ipynb").exists()
 
 
 def test_a_win_and_the_language_survive_a_restart(page, open_chapter, clone):
@@ -212,7 +263,9 @@ def long_chapter(last="print('The last output')"):
     ["Run All Cells", pytest.param("Restart Kernel and Run All Cells", marks=pytest.mark.repeat)],
 )
 def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chapter, label):
-    open_chapter(*long_chapter("1 / 0"))
+    cells = long_chapter("1 / 0")
+    cells[1].id = "before-the-place"
+    open_chapter(*cells)
     place = page.get_by_role("paragraph").filter(has_text="The reader's place.")
     place.click()
     place.evaluate("node => node.scrollIntoView({block: 'center'})")
@@ -226,6 +279,26 @@ def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chap
 
     page.get_by_role("button", name="Show the cell").press("Enter")
     expect(page.get_by_text("division by zero")).to_be_in_viewport()
+    check_that_an_error_stops_cells_that_reach_the_kernel_late(page)
+
+    page.keyboard.press("Shift")  # Any key ends the hold of Run All.
+    page.evaluate(f"{PANEL}.content.scrollToItem(1, 'start')")
+    page.wait_for_function("Object.values(localStorage).includes('before-the-place')")
+    page.reload()
+    expect(page.locator(".jp-Cell.jp-mod-active")).to_contain_text("A paragraph.")
+    expect(page.locator(".jp-Cell.jp-mod-active")).to_be_in_viewport()
+
+
+def check_that_an_error_stops_cells_that_reach_the_kernel_late(page):
+    """On a busy machine, the kernel fails on one cell before the browser has sent the next."""
+    page.evaluate(SLOW_REQUESTS)
+    page.evaluate(f"{PANEL}.model.cells.get(0).sharedModel.setSource('labkit labkit')")
+    run_from_the_menu(page)
+    notices = page.get_by_role("alert")
+    expect(notices).to_contain_text(["SyntaxError, so the cells below it did not run"])
+    assert [bool(cell["count"]) for cell in page.evaluate(CELLS)] == [True, False, False]
+    expect(page.get_by_text("[*]")).to_have_count(0)
+    expect(page.locator(".jp-Notebook-ExecutionIndicator")).to_contain_text("Executed")
 
 
 @pytest.mark.repeat
