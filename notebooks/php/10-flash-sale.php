@@ -1,5 +1,5 @@
 <?php
-// Chapter 10: fix buy(). Save this file, and then run the exercise's cell again.
+// Chapter 11: fix buy(). Save this file, and then run the exercise's cell again.
 // The grader shows what you echo. $redis is phpredis, and Laravel is not loaded.
 
 namespace Shop;

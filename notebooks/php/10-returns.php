@@ -1,5 +1,5 @@
 <?php
-// Chapter 10: fix this pull request. Save this file, and then run the exercise's cell again.
+// Chapter 10b: fix this pull request. Save this file, and then run the exercise's cell again.
 // The grader shows what you echo. $db is PDO, and Laravel is not loaded.
 // Change anything except the name and the parameters of handleReturn().
 // To change the tables, put SQL in migration="" at the end of the exercise's cell, not in this file.

@@ -1,5 +1,5 @@
 <?php
-// Chapter 10: one solution. If your process keeps running after a timeout, close the connection,
+// Chapter 11: one solution. If your process keeps running after a timeout, close the connection,
 // or this call can read another call's late reply. See "phpredis" in docs/library-notes.md.
 
 namespace Shop;
