@@ -202,14 +202,24 @@ never_revived = Invariant(
 )
 
 
-def lock_is_released(lab: Lab) -> str | None:
-    """The lock is free after all workers have finished normally."""
-    holder = lab.redis.get(KEY)
-    return (
-        None
-        if holder is None
-        else f"all workers have finished, but {holder!s} still holds the lock"
-    )
+def _remember_owners(
+    invariant: Invariant, owned: frozenset[OwnedLock], transition: Transition
+) -> tuple[frozenset[OwnedLock], None]:
+    return owners(owned, transition, invariant.covers), None
+
+
+def _check_released(owned: frozenset[OwnedLock], final_state: object) -> str | None:
+    """The holder comes from the history, because a library's random token does not name it."""
+    holder = owner_of(owned, KEY)
+    return holder and f"all workers have finished, but {holder} still holds the lock"
+
+
+lock_is_released = Invariant(
+    "The lock is free after all workers have finished normally",
+    _remember_owners,
+    keys=KEY,
+    make_final_check=lambda space: _check_released,
+)
 
 
 def no_worker_raises(lab: Lab) -> str | None:

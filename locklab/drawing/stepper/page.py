@@ -212,7 +212,10 @@ def describe_entry(key: str, value: Key) -> tuple[str, str]:
     text = shorten_tokens(value.text)
     if row := value.table_row:
         others = [column for column in row.columns if column not in value.named_by]
-        text = f"{others[0]} {text}" if len(others) == 1 else text
+        if not others:  # The whole row is its primary key, which the name already shows.
+            text = "(exists)"
+        elif len(others) == 1:
+            text = f"{others[0]} {text}"
         table = name.removesuffix(f" {row.key}")
         return f"{table} ({', '.join(value.named_by) or 'row'} {row.key})", text
     if value.row:  # a service's completed requests, or a key that it remembers
