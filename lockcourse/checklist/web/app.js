@@ -31,6 +31,8 @@ function withoutContradictedCost(rule) {
 
 export class App {
   openGroups = new Set();
+  // The URL of the bug page that led to the opened state, if one did.
+  bugPage = "";
   #earlier = [];
   // The state that the next draft may replace, or null if no case is in progress.
   #drafted = null;
@@ -214,11 +216,16 @@ export class App {
     return questions[0].id === "family" && !(RECIPE in this.answers) ? startScreen : () => questionScreen(this, questions);
   }
 
+  #backControl() {
+    if (this.#earlier.length > 0) return linkButton("← Back", () => this.#move(this.#earlier.pop()));
+    if (this.bugPage) return h("a", { href: this.bugPage }, "← Back to the bug");
+    return this.#previous() && linkButton("← Back", () => this.#move(this.#previous()));
+  }
+
   #toolbar(screen) {
-    const back = () => this.#move(this.#earlier.pop() ?? this.#previous());
     const switchTo = (other) => linkButton(`Switch to ${ruleName(other)}`, () => this.switchTo(other));
     return h("div.toolbar",
-      screen !== startScreen && (this.#earlier.length > 0 || this.#previous()) && linkButton("← Back", back),
+      screen !== startScreen && this.#backControl(),
       h("b", this.rule.typed.name),
       this.others.map(switchTo),
       this.others.length > 0 && linkButton("Remove this rule", () => this.removeRule(this.rule)),
