@@ -9,7 +9,7 @@ The catalogue:
     results    loads each case's counterexample and counts from results.csv
     record     the command that regenerates results.csv
     stories    loads each case's story and the summary of its fix from stories.toml
-    designs    loads the checklist's design that fixes each case from designs.toml
+    designs    loads the design that fixes each case from designs.toml
     symptoms   loads each case's search phrases from symptoms.toml
 
 Reports and reference tables:

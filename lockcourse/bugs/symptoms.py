@@ -9,5 +9,7 @@ _DATA = tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8"))
 SYMPTOMS: dict[str, tuple[str, ...]] = {
     name: tuple(symptoms) for name, symptoms in _DATA["symptoms"].items()
 }
+#: The names of the cases that the search prefers to their variants.
+COMMON: frozenset[str] = frozenset(_DATA["common"])
 #: Comma-separated groups of equivalent search terms.
 SYNONYMS: tuple[str, ...] = tuple(_DATA["synonyms"])

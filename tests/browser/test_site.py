@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from lockcourse import bugs as faults
-from lockcourse.publish.site import build_graph, build_site, embedding, previews
+from lockcourse.publish.site import build_graph, build_site, embedding, pages, previews
 from locklab import LabkitError, only_the_owner_renews
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
@@ -47,6 +47,10 @@ QUERIES = {
     "invoice number used twice": "look-then-insert",
     "duplicate orders in database": "look-then-insert",
     "webhook processed twice": "delivered-again-at-work",
+    "deletes another worker's lock": "late-delete",
+    "deleted someone else's lock": "late-delete",
+    "lock expires before job finishes": "ttl-below-the-work",
+    "lock never released": "no-expiry",
     "job runs twice": "delivered-again-at-work",
     "lost updates": "read-then-overwrite",
     "task skipped": "gave-up-and-forgot",
@@ -306,8 +310,46 @@ def test_a_bug_page_leads_to_the_design_for_the_case_that_it_shows(visit):
     designs = {"late-delete": "Redis lock with a TTL", "force-release": "Release only a lock that"}
     for name, heading in designs.items():
         page = visit(f"cases/F04.html#{name}")
+        assert "Related chapter: 02. Acquire and release" in page.locator("main").inner_text()
         page.get_by_role("link", name="What to build instead").click()
         expect(page.get_by_role("heading", level=1)).to_contain_text(heading)
+        page.get_by_role("link", name="← Back to the bug").click()
+        expect(page.get_by_role("heading", level=1)).to_have_text(faults.named(name).title)
+
+
+def test_back_leads_to_the_bug_only_from_the_design_that_it_opened(visit):
+    page = visit("decide.html?bug=F04.late-delete#view=redis_lock")
+    page.get_by_label("Framework").select_option("laravel")
+    page.reload()
+    page.get_by_role("button", name="Redis lock that waits").click()
+    assert "bug=" not in page.url
+    page.get_by_role("button", name="← Back").click()
+    page.get_by_role("link", name="← Back to the bug").click()
+    assert "cases/F04.html#late-delete" in page.url
+
+
+def test_a_case_without_a_design_says_where_its_fix_is(visit, site):
+    (site / "cases/F39.html").write_text(pages.bug_class("F39", {}, book=True), "utf-8")
+    page = visit("cases/F39.html#freed-by-another-worker")
+    href = page.get_by_role("link", name="What to build instead").get_attribute("href")
+    assert href == "../notebooks/02-acquire-and-release.html#exercise"
+    assert page.get_by_text("the request passes its token to the job").is_visible()
+
+
+def last_state(scripts, case):
+    walk = json.dumps([build_graph(case), case.counterexample.split(), LOOKS])
+    return json.loads(scripts.evaluate("(text) => walkThrough(text)", walk))[-1]
+
+
+def test_a_lock_with_a_random_token_is_reported_under_its_holders_name(scripts):
+    state = last_state(scripts, faults.named("object-without-its-token"))
+    assert "but A still holds the lock" in state["pictures"][0]
+
+
+def test_a_row_that_has_only_a_primary_key_shows_that_it_exists(scripts):
+    case = faults.named("retry-charges-again")
+    state = last_state(scripts, replace(case, buggy=case.fixed))
+    assert [row[:2] for row in state["stored"]] == [["once (operation order 7)", "(exists)"]]
 
 
 def test_the_home_page_shows_a_lost_update_only_for_long_pauses(visit):
@@ -346,6 +388,7 @@ def test_searching_for_a_symptom_finds_its_case(visit):
     for query, name in QUERIES.items():
         found = page.evaluate("query => search(query)", query)
         assert (found["best"][0]["names"][0], found["weakMatch"]) == (name, False), query
+    assert len(set(page.evaluate("words('release released deletes deleting unlock')"))) == 1
     status = page.get_by_role("status")
     for query, message in {
         "zebra": 'No bug in this catalogue matches "zebra"',

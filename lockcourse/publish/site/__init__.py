@@ -9,6 +9,7 @@ case_export a case's bug and fix, and the difference between them
 embedding   the markup, script and style of the stepper, whose sources are in stepper/
 php         a stepper's workers in PHP
 chapters    the chapter for each bug class
+case_links  the links from a bug's page to its design and its chapter
 frame       the shared page layout
 front       the home page
 sheet       the printable handout and the pull request checklist

@@ -2,7 +2,7 @@
 
 CHAPTERS = {
     "01-break-a-naive-lock": "F01 F02 F03",
-    "02-acquire-and-release": "F04 F05 F40 F41 F47 F50",
+    "02-acquire-and-release": "F04 F05 F39 F40 F41 F47 F50",
     "03-outlive-your-lease": "F07 F08 F09 F11",
     "04-fence-the-late-write": "F24 F25",
     "05-let-the-database-decide": "F27 F28 F31 F33 F49",

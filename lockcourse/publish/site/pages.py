@@ -9,16 +9,15 @@ from urllib.parse import quote
 
 from lockcourse import bugs as faults
 from lockcourse.bugs.case import Case
-from lockcourse.bugs.designs import design_for
 from lockcourse.bugs.quiz import practice_round
 from lockcourse.bugs.snippets import Snippet
 from lockcourse.bugs.stories import STORIES
-from lockcourse.bugs.symptoms import SYMPTOMS, SYNONYMS
+from lockcourse.bugs.symptoms import COMMON, SYMPTOMS, SYNONYMS
 from lockcourse.checklist.web.building import situation_links
 from lockcourse.publish.site import embedding
 from lockcourse.publish.site.case_export import CaseExport, changes
-from lockcourse.publish.site.chapters import notebook_for
-from lockcourse.publish.site.frame import chapter_url, json_script, page, read_asset, script
+from lockcourse.publish.site.case_links import chapter_link, design_link
+from lockcourse.publish.site.frame import json_script, page, read_asset, script
 from locklab.drawing.svg import escape
 from locklab.drawing.timeline import timeline
 from locklab.engine.invariants.checks import Checks
@@ -50,10 +49,12 @@ def bug_class(
     title, cases = faults.FAULTS[fault][0], faults.of(fault)
     links = "".join(f'<a href="#{case.name}">{escape(case.title)}</a>' for case in cases)
     others = f' · <a href="#cases">{len(cases)} cases</a>' if len(cases) > 1 else ""
+    articles = "".join(
+        _case(case, exports.get(case.name), design_link(case, repository, book)) for case in cases
+    )
     content = (
         f'<p class="kind"><a href="../faults.html#{fault}">{fault}: {escape(title)}</a>{others}</p>'
-        f"{''.join(_case(case, exports.get(case.name)) for case in cases)}"
-        f"<p>{_chapter_link(fault, repository, book)}</p>"
+        f"{articles}{chapter_link(fault, repository, book)}"
         f'<h2 id="cases">Cases in this class</h2>'
         f'<nav class="cases" aria-labelledby="cases">{links}</nav>'
     )
@@ -112,8 +113,10 @@ def _entry(case: Case) -> str:
     """Render a catalogue entry. search.js builds its index from this markup."""
     symptoms = " · ".join(SYMPTOMS[case.name])
     count = f"{case.violation_counts[0]:,} of {case.violation_counts[1]:,}"
+    common = " data-common" if case.name in COMMON else ""
+    story = escape(STORIES[case.name].story)
     return (
-        f'<li data-case="{escape(case.name)}">'
+        f'<li data-case="{escape(case.name)}" data-story="{story}"{common}>'
         f'<a href="{escape(address(case))}">{escape(case.title)}</a>'
         f"<p>{_with_code(_description(case))}</p>"
         f'<p class="more">Symptoms: <span>{escape(symptoms)}</span></p>'
@@ -122,7 +125,7 @@ def _entry(case: Case) -> str:
     )
 
 
-def _case(case: Case, export: CaseExport | None) -> str:
+def _case(case: Case, export: CaseExport | None, design: str) -> str:
     """Render a case's story, stepper and fix. addresses.js shows one case at a time."""
     if export:
         settings = {"title": case.title, "caption": _description(case).replace("`", "")}
@@ -139,9 +142,7 @@ def _case(case: Case, export: CaseExport | None) -> str:
         f"<p><b>Fix:</b> {_with_code(STORIES[case.name].fix)}</p>"
         "<p>The fix removes the lines marked − and adds those marked +.</p>"
         f"{_diff(export.changes if export else changes(case))}"
-        f'<p><a class="main" href="../decide.html#{escape(design_for(case))}">'
-        "What to build instead</a></p>"
-        f"<h2>Details</h2>{_details(case)}{_bounds(export) if export else ''}</article>"
+        f"{design}<h2>Details</h2>{_details(case)}{_bounds(export) if export else ''}</article>"
     )
 
 
@@ -179,15 +180,6 @@ def _with_code(text: str) -> str:
 
 def _description(case: Case) -> str:
     return f"{case.text[0].upper()}{case.text[1:]}."
-
-
-def _chapter_link(fault: str, repository: str, book: bool) -> str:
-    name = notebook_for(fault)
-    if not name:
-        return "The course does not cover this bug."
-    address = chapter_url(name, repository, book, root="..")
-    notebook = f'<a href="{escape(address)}">{name}</a>' if address else f"<code>{name}</code>"
-    return f"Related chapter: {notebook}."
 
 
 def _similar_example(snippet: Snippet) -> str:

@@ -1,6 +1,7 @@
 """The website without a browser: completeness and links."""
 
 import html
+import json
 import re
 from html.parser import HTMLParser
 from urllib.parse import parse_qsl, unquote
@@ -11,7 +12,7 @@ from lockcourse import bugs as faults
 from lockcourse.bugs.designs import DESIGNS, design_for
 from lockcourse.bugs.snippets import OPENING
 from lockcourse.bugs.stories import STORIES
-from lockcourse.bugs.symptoms import SYMPTOMS
+from lockcourse.bugs.symptoms import COMMON, SYMPTOMS
 from lockcourse.checklist.model import next_questions
 from lockcourse.publish.site import build_graph, case_export, embedding, pages
 from lockcourse.publish.site.build_site import build, main, repository
@@ -20,6 +21,17 @@ from lockcourse.publish.site.front import PAUSES_MS, front
 from tests.project.source import ROOT
 
 PATTERNS = ROOT / "lockcourse/checklist/patterns"
+SECTION = r'(?ms)(?:<a id="(\w+)"></a>\s+)?^## ([^\n]+)(.*?)(?=^<a id="\w+"></a>\s+^## |^## |\Z)'
+#: One case for each section in designs.toml -> words that the section must contain.
+SUBJECTS = {
+    "all-ask-at-once": "jitter",
+    "busy-counted-as-error": 'record("error")',
+    "client-releases-twice": "Turn off automatic retries",
+    "freed-by-another-worker": "restoreLock",
+    "nested-acquire": "nested code",
+    "service-ignores-the-number": "idempotency key",
+    "silence-taken-for-no": "its own token",
+}
 
 
 class Links(HTMLParser):
@@ -50,13 +62,47 @@ def test_the_catalogue_has_every_class_with_every_case():
 def test_every_case_links_to_a_pattern_or_a_result_and_leaves_the_stack_to_the_reader():
     cases = list(faults.every())
     assert DESIGNS.keys() <= {*faults.FAULTS, *(case.name for case in cases)}
-    for link in set(map(design_for, cases)):
+    for link in {design_for(case).link for case in cases} - {""}:
         answers = dict(parse_qsl(link))
         assert not any(key.startswith("stack_") for key in answers), link
         if "view" in answers:
             assert (PATTERNS / answers["view"] / "pattern.toml").is_file(), link
         else:
             assert all(question.kind == "stack" for question in next_questions(answers)), link
+
+
+def section_text(section):
+    """The text of a chapter or a page of the manual, from an anchor to the next main heading."""
+    file, anchor = section.split("#")
+    text = (ROOT / file).read_text("utf-8")
+    if file.endswith(".ipynb"):
+        text = "\n".join("".join(cell["source"]) for cell in json.loads(text)["cells"])
+    for own_id, heading, body in re.findall(SECTION, text):
+        if anchor in (own_id, re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")):
+            return body
+    pytest.fail(f"{section} does not exist. Update lockcourse/bugs/designs.toml.")
+
+
+def test_a_case_without_a_design_leads_to_a_section_that_covers_its_bug():
+    designs = {case.name: design_for(case) for case in faults.every()}
+    assert all(bool(design.link) != bool(design.section) for design in designs.values())
+    assert all(design.note for design in designs.values() if design.section)
+    sections = {design.section for design in designs.values()} - {""}
+    assert sections == {designs[name].section for name in SUBJECTS}
+    for name, subject in SUBJECTS.items():
+        assert subject in section_text(designs[name].section), name
+
+
+@pytest.mark.parametrize(
+    ("repository", "book", "expected"),
+    [
+        ("", True, 'href="../docs/library-notes.html#redis-py"'),
+        ("https://github.com/a/b", False, '/a/b/blob/HEAD/docs/library-notes.md#redis-py"'),
+        ("", False, "See <code>docs/library-notes.md</code>."),
+    ],
+)
+def test_a_section_is_linked_in_the_book_or_on_github_or_else_named(repository, book, expected):
+    assert expected in pages.bug_class("F15", {}, repository, book)
 
 
 def test_chapters_exist_and_each_bug_class_is_taught_at_most_once():
@@ -104,6 +150,7 @@ def test_the_front_page_links_to_the_repository(monkeypatch):
 def test_every_case_has_searchable_symptoms():
     assert set(SYMPTOMS) == {case.name for case in faults.every()}
     assert all(SYMPTOMS.values())
+    assert SYMPTOMS.keys() >= COMMON
 
 
 def test_pages_show_titles_and_an_id_only_in_a_command():
