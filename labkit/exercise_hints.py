@@ -8,6 +8,7 @@ from pathlib import Path
 from IPython.display import Markdown
 
 from labkit.database_setting import my_language
+from lockcourse.exercises.former import former_exercises
 from lockcourse.exercises.php_forms import forms
 from lockcourse.exercises.settings import PHP
 from lockcourse.workbook import edition, files
@@ -25,6 +26,8 @@ def hints(starter: str) -> Markdown:
     if my_language() == PHP:
         solution = f"```php\n{form.solution()}```\n\n{form.explanation}"
         return Markdown(f"{_fold('Hint', form.hint)}\n\n{_fold('Solution', solution)}")
+    if former := former_exercises().get(starter):
+        return Markdown(former.hints)
     # An exercise that moves to another chapter keeps its starter's name, so search them all.
     notebooks = (json.loads(path.read_bytes()) for path in files.originals(files.source()))
     exercises = (item for notebook in notebooks for item in edition.python_hints(notebook["cells"]))

@@ -17,6 +17,7 @@ from collections.abc import Iterable
 from functools import cache
 from pathlib import Path
 
+from lockcourse.exercises.former import former_exercises
 from lockcourse.workbook import files, starters
 
 _SOLUTIONS = Path(starters.FOLDER, "solutions")
@@ -34,7 +35,7 @@ def is_supplied_solution(answer: Iterable[object], calling_file: str) -> bool:
 def is_starter(answer: Iterable[object], chapter: str, grader: str) -> bool:
     """Whether the answer is still the exercise's starter. Comments in Python are ignored.
 
-    If the chapter no longer has the exercise, nothing can be compared, and any answer may be one.
+    If a removed exercise is not in `former.toml`, any answer may be its starter.
 
     Args:
         answer: the grader's arguments: functions, SQL, a schedule or the path of a PHP file.
@@ -51,7 +52,8 @@ def is_starter(answer: Iterable[object], chapter: str, grader: str) -> bool:
 def _starter_cell(chapter: str, grader: str) -> ast.Module:
     notebook = files.find_by_number(chapter, files.originals(files.source()))
     cells = json.loads(notebook.read_bytes())["cells"]
-    sources = ("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
+    sources = ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
+    sources += [exercise.starter for exercise in former_exercises().values()]
     call = re.compile(rf"\bexercises\.\w+\.{grader}\(")
     return ast.parse(next(filter(call.search, sources), ""))
 

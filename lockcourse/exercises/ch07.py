@@ -11,7 +11,12 @@ from lockcourse.exercises.databases import Database
 from lockcourse.exercises.marking import LEFT_OPEN, Criterion, Mark
 from lockcourse.exercises.payment_api import PaymentApi
 from lockcourse.exercises.php import DB, PhpSource, Url, WorkerFactory, grade_function
-from lockcourse.exercises.queue_jobs import database_for, mark_job, no_open_transaction
+from lockcourse.exercises.queue_jobs import (
+    acknowledged_by,
+    database_for,
+    mark_job,
+    no_open_transaction,
+)
 from lockcourse.exercises.tracking import tracked
 from locklab.engine.report import Exploration
 from locklab.engine.runtime.handles import Lab, Me
@@ -54,17 +59,6 @@ def _refunded_once(lab: Lab) -> str | None:
         if result == "ack" and (REFUND_IDS[worker],) not in done:
             return f"worker {worker} acknowledged a refund whose state is not 'done'"
     return None
-
-
-def _acknowledged_by(workers: str) -> Callable[[Lab], str | None]:
-    def acknowledged(lab: Lab) -> str | None:
-        """A delivery that meets no failure completes the job."""
-        for worker in workers:
-            if lab.returned.get(worker) != "ack":
-                return f"worker {worker} did not acknowledge its job"
-        return None
-
-    return acknowledged
 
 
 def _waits_for_its_row(lab: Lab) -> str | None:
@@ -114,11 +108,11 @@ def _grade(database: Database, job: WorkerFactory) -> Mark:
     criteria = [
         Criterion(
             "A job that runs alone must pay the refund and record it.",
-            bounds(workers="A", check=[_refunded_once, _acknowledged_by("A")]),
+            bounds(workers="A", check=[_refunded_once, acknowledged_by("A")]),
         ),
         Criterion(
             "Two different refunds for the same order must both be paid.",
-            bounds(workers="AC", check=[_refunded_once, _acknowledged_by("AC")]),
+            bounds(workers="AC", check=[_refunded_once, acknowledged_by("AC")]),
         ),
         Criterion(
             "If the worker crashes, the redelivered job (worker R) must leave "
@@ -126,7 +120,7 @@ def _grade(database: Database, job: WorkerFactory) -> Mark:
             bounds(
                 workers="AR",
                 faults="A!",
-                check=[_refunded_once, _acknowledged_by("R")],
+                check=[_refunded_once, acknowledged_by("R")],
                 start=BEFORE_MIDNIGHT,
             ),
         ),
@@ -134,7 +128,7 @@ def _grade(database: Database, job: WorkerFactory) -> Mark:
         Criterion(
             "After a crash or a timeout, the redelivered job (worker R) must leave "
             "the refund paid exactly once.",
-            bounds(workers="AR", faults="A! A? A~", check=[_refunded_once, _acknowledged_by("R")]),
+            bounds(workers="AR", faults="A! A? A~", check=[_refunded_once, acknowledged_by("R")]),
         ),
         # R may requeue here, because A's delayed command can acquire a lock just before R does.
         Criterion(

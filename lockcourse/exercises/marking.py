@@ -6,6 +6,7 @@ import contextlib
 import inspect
 import re
 import threading
+from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import partial
@@ -261,6 +262,13 @@ class Criterion:
                 explanation = f"{self.feedback}\n{explanation}"
             return Mark(False, endless or hint or explanation)
         return None
+
+
+class ErrorsAreRetried(Criterion):
+    """Accepts an exception without an injected fault, such as a deadlock or a duplicate key."""
+
+    def failure(self, exploration: Exploration) -> Mark | None:
+        return super().failure(replace(exploration, raised=Counter()))
 
 
 def _without(doubt: Doubt, result: Exploration) -> Exploration:

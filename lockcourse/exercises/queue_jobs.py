@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from lockcourse.exercises.databases import Database, resolve
@@ -11,6 +11,7 @@ from lockcourse.exercises.php import Worker, is_php
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.schedule import LOST_REPLY, LOST_REQUEST
 from locklab.engine.model.transitions import Transition
+from locklab.engine.runtime.handles import Lab
 
 
 def mark_job(workers: Mapping[str, Worker], criteria: Iterable[Criterion], praise: str) -> Mark:
@@ -28,6 +29,19 @@ def mark_job(workers: Mapping[str, Worker], criteria: Iterable[Criterion], prais
 def database_for(job: object, database: str | None) -> Database:
     """Resolve a grader's argument. PHP cannot reach the simulated SQLite."""
     return resolve(database, "postgresql" if is_php(job) else "sqlite")
+
+
+def acknowledged_by(workers: str) -> Callable[[Lab], str | None]:
+    """Return the check that each of these workers acknowledges its job."""
+
+    def acknowledged(lab: Lab) -> str | None:
+        """A delivery that meets no failure completes the job."""
+        for worker in workers:
+            if lab.returned.get(worker) != "ack":
+                return f"worker {worker} did not acknowledge its job"
+        return None
+
+    return acknowledged
 
 
 def _track_transactions(invariant: Invariant, begun: frozenset[str], transition: Transition) -> Any:

@@ -24,11 +24,15 @@ def copy(
         resetting: the notebook that is being reset. Files that it does not mention are left
             alone. A file's number cannot tell, because it stays when its exercise moves.
     """
-    notebook = resetting.read_text("utf-8") if resetting else None
+    notebooks = [resetting] if resetting else source.glob("*.ipynb")
+    text = "".join(notebook.read_text("utf-8") for notebook in notebooks)
     for original in sorted((source / FOLDER).rglob("*")):
-        if not original.is_file() or (notebook and original.name not in notebook):
+        name = original.relative_to(source).as_posix()
+        # A former exercise's files go only to readers who had them, for their older notebook.
+        is_wanted = original.name in text or (not resetting and name in checksums)
+        if not original.is_file() or not is_wanted:
             continue
-        name, content = original.relative_to(source).as_posix(), original.read_bytes()
+        content = original.read_bytes()
         if _refresh(destination / name, content, checksums.get(name)):
             checksums[name] = _checksum(content)
             continue

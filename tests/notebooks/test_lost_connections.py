@@ -21,10 +21,12 @@ TABLES = {
     "redemptions (code VARCHAR(20) PRIMARY KEY, customer_id INT)": "('other', 1)",
     "payments (id VARCHAR(20) PRIMARY KEY, customer_id INT, amount INT)": "('other', 1, 1)",
     "reservations (customer_id INT, product_id INT)": "(1, 7)",
+    "returns (id INT PRIMARY KEY, customer_id INT, amount INT, state TEXT)": "(7, 1, 5, 'pending')",
 }
 # A fencing token may advance without a purchase, so it is left out.
 CONTENTS = """SELECT credit, version, stock, price, (SELECT COUNT(*) FROM redemptions),
-    (SELECT COUNT(*) FROM payments), (SELECT COUNT(*) FROM reservations) FROM customers, products"""
+    (SELECT COUNT(*) FROM payments), (SELECT COUNT(*) FROM reservations),
+    (SELECT state FROM returns) FROM customers, products"""
 
 
 class Driver(NamedTuple):
@@ -62,6 +64,13 @@ DRIVERS = {
         """$name = uniqid();
         $work = fn () => DB::scalar('SELECT IS_USED_LOCK(?) = CONNECTION_ID()', [$name])
             && DB::table('customers')->decrement('credit') === 1; %s return $result;""",
+    ),
+    "06-job": Driver(
+        "06",
+        "DB::table",
+        """$returnId = 7;
+        foreach (['first', 'second'] as $delivery) { %s }
+        return DB::table('customers')->value('credit') == 105;""",
     ),
     "hour-purchase": Driver("one", "$bought = DB::", "%s return $bought;"),
     "10-payment": Driver("10", "DB::table", "%s creditPayment('pay_7', 1, 50); return true;"),

@@ -163,6 +163,51 @@ def test_a_unique_job_drops_dispatches_but_not_redeliveries(laravel, during_the_
     assert laravel(UNIQUE_JOB % during_the_run + script) == ["run"] * runs
 
 
+SLOW_JOB = r"""
+    class Slow extends QueuedJob {
+        function __construct(public $tries = null) {}
+        function handle() {
+            echo "start\n";
+            if ($this->attempts() === 1) {
+                work(); // Each call lets the whole retry_after pass.
+            }
+            echo "end\n";
+        }
+    }
+    $lock = new \Illuminate\Queue\Middleware\WithoutOverlapping(7);
+    dispatch(%s);
+    work();
+    work();"""
+
+
+@pytest.mark.parametrize(
+    ("job", "expected"),
+    [
+        ("new Slow()", "start MaxAttemptsExceededException end"),
+        ("new Slow(3)", "start start end end"),
+        ("(new Slow(3))->through([$lock])", "start end start end"),
+    ],
+    ids=["one attempt", "three attempts", "WithoutOverlapping"],
+)
+def test_a_job_that_outlasts_retry_after_is_delivered_again(laravel, job, expected):
+    assert laravel(SLOW_JOB % job) == expected.split()
+
+
+def test_block_retries_at_a_fixed_interval(laravel):
+    script = r"""
+        use Illuminate\Support\{Facades\Cache, Sleep};
+
+        Sleep::fake(syncWithCarbon: true);
+        Sleep::whenFakingSleep(fn ($duration) => print "$duration->totalMilliseconds\n");
+        Cache::lock('stock', 10)->get();
+        try {
+            Cache::lock('stock', 10)->block(2);
+        } catch (\Illuminate\Contracts\Cache\LockTimeoutException) {
+        }"""
+    delays = laravel(script)
+    assert len(delays) > 1 and set(delays) == {"250"}
+
+
 def test_the_schedulers_locks_on_redis(php):
     code = r"""
         bootLaravel();

@@ -28,6 +28,7 @@ PHP_GRADERS = {
     "05-gift-card": exercises.ch05.cash_in_gift_card,
     "05b-keep-one-card": exercises.ch05b.keep_one_card,
     "05b-transfer": exercises.ch05b.transfer_credit,
+    "06-credit": exercises.ch06.credit_return,
     "08-cancel": exercises.ch08.cancel_once,
     "10-returns": exercises.ch10.returns_webhook,
 }

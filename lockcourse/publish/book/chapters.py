@@ -49,7 +49,11 @@ WEB_VERSIONS: dict[str, Callable[..., Widget]] = {
 #: Those that the browser can also draw, from code that the reader has edited.
 _PICTURES = ("demonstrate", "many_requests", "timeline")
 #: The IDs of released exercises that have been removed. Readers can still see their answers.
-FORMER_EXERCISES = {"00-start-here": ["three-for-two"], "02-acquire-and-release": ["write-lock"]}
+FORMER_EXERCISES = {
+    "00-start-here": ["three-for-two"],
+    "02-acquire-and-release": ["write-lock"],
+    "06-wait-retry-or-queue": ["restock"],
+}
 #: Released chapters imported these, so the code that readers have saved may still use them.
 FORMER_IMPORTS = "from labkit import demonstrate, replay, sqlite, timeline"
 _LAST_GRADER_CALL = re.compile(r"(?m)\n+(exercises\.[^`]*)(?=\n```$)")

@@ -3,111 +3,160 @@
 from contextlib import suppress
 
 import pytest
+from redis import ConnectionError as RedisConnectionError
 from redis import RedisError
 
-from lockcourse.exercises import ch06
+from lockcourse.exercises.ch06 import credit_return
 from locklab.locks import COMPARE_AND_DELETE
 
-pytestmark = [pytest.mark.slow, pytest.mark.sample(2)]
+pytestmark = [pytest.mark.needs("postgresql"), pytest.mark.sample(2)]
+
+READ = "SELECT customer_id, amount, state FROM returns WHERE id = ?"
+RECORD = "UPDATE returns SET state = 'credited' WHERE id = ?"
+ADD = "UPDATE customers SET credit = credit + ? WHERE id = ?"
+ABOUT_REDIS = "Redis cannot protect"
 
 
-def answer(key="lock:stock:{product}", busy="requeue", down="requeue", ttl=10, release="owner"):
-    def job(me, product):
-        name, token, db = key.format(product=product, worker=me.name), me.token(), me.shared.db
-        try:
-            if not me.redis.set(name, token, nx=True, ex=ttl):
-                return busy
-        except RedisError:
-            if down == "raise":
-                raise
-            if down != "continue":
-                return down
-        stock = db.execute("SELECT stock FROM products WHERE id = ?", product).rows[0][0]
-        db.execute("UPDATE products SET stock = ? WHERE id = ?", stock + 1, product)
-        with suppress(RedisError):
-            if release == "owner":
-                me.redis.eval(COMPARE_AND_DELETE, 1, name, token)
-            elif release == "delete":
-                me.redis.delete(name)
+def add(db, amount, customer_id):
+    db.execute(ADD, amount, customer_id)
+
+
+def read_and_write(lock=""):
+    def pay(db, amount, customer_id):
+        credit = db.execute(f"SELECT credit FROM customers WHERE id = ? {lock}", customer_id).value
+        db.execute("UPDATE customers SET credit = ? WHERE id = ?", credit + amount, customer_id)
+
+    return pay
+
+
+def conditional(pay=add, record=f"{RECORD} AND state = 'pending'", checks_count=True):
+    def job(me, return_id):
+        db = me.shared.db
+        customer_id, amount, _ = db.execute(READ, return_id).rows[0]
+        if db.execute(record, return_id).rowcount == 1 or not checks_count:
+            pay(db, amount, customer_id)
         return "ack"
 
     return job
 
 
-def atomic_update(me, product):
-    me.shared.db.execute("UPDATE products SET stock = stock + 1 WHERE id = ?", product)
-    return "ack"
-
-
-def atomic_update_if_redis_is_down(me, product):
-    key, token = f"lock:stock:{product}", me.token()
-    with suppress(RedisError):
-        if not me.redis.set(key, token, nx=True, ex=10):
-            return "requeue"
-    atomic_update(me, product)
-    with suppress(RedisError):
-        me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
-    return "ack"
-
-
-def retry_then(last_attempt):
-    def job(me, product):
-        if answer()(me, product) == "ack":
-            return "ack"
-        me.sleep(0.5)
-        return last_attempt(me, product)
+def checking(lock=""):
+    def job(me, return_id):
+        db = me.shared.db
+        for customer_id, amount, state in db.execute(f"{READ} {lock}", return_id).rows:
+            if state == "pending":
+                add(db, amount, customer_id)
+                db.execute(RECORD, return_id)
+        return "ack"
 
     return job
 
 
-def ignore_database_errors(me, product):
-    with suppress(Exception):
-        return answer()(me, product)
+def in_transaction(work, begin="BEGIN"):
+    def job(me, return_id):
+        me.shared.db.execute(begin)
+        result = work(me, return_id)
+        me.shared.db.execute("COMMIT")
+        return result
+
+    return job
+
+
+def locked(work, ttl=10, busy="requeue", down="requeue"):
+    def job(me, return_id):
+        key, token = f"lock:return:{return_id}", me.token()
+        try:
+            if not me.redis.set(key, token, nx=True, ex=ttl):
+                return busy
+        except RedisConnectionError:
+            return down
+        try:
+            return work(me, return_id)
+        finally:
+            with suppress(RedisError):
+                me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
+
+    return job
+
+
+SOLUTION = in_transaction(conditional())
+
+
+def returning(me, return_id):
+    record = f"{RECORD} AND state = 'pending' RETURNING amount, customer_id"
+    for row in me.shared.db.execute(record, return_id).rows:
+        add(me.shared.db, *row)
     return "ack"
 
 
-@pytest.mark.parametrize("job", [answer(), answer(down="raise"), retry_then(answer())])
+def recorded_in_redis(me, return_id):
+    if not me.redis.set(f"credited:{return_id}", 1, nx=True):
+        return "ack"
+    return in_transaction(checking())(me, return_id)
+
+
+def never_commits(me, return_id):
+    me.shared.db.execute("BEGIN")
+    return conditional()(me, return_id)
+
+
+def returns_early(me, return_id):
+    db = me.shared.db
+    db.execute("BEGIN")
+    if db.execute(f"{READ} FOR UPDATE", return_id).rows[0][2] == "pending":
+        checking()(me, return_id)
+        db.execute("COMMIT")
+    return "ack"
+
+
+def hides_errors(me, return_id):
+    with suppress(Exception):
+        SOLUTION(me, return_id)
+    return "ack"
+
+
+CORRECT = {
+    "conditional update": SOLUTION,
+    "row lock": in_transaction(checking("FOR UPDATE")),
+    "RETURNING": in_transaction(returning),
+    "locks the customer": in_transaction(conditional(read_and_write("FOR UPDATE"))),
+    "serializable": in_transaction(checking(), "BEGIN ISOLATION LEVEL SERIALIZABLE"),
+    "a needless lock as well": locked(SOLUTION),
+}
+WRONG = {
+    "Redis lock": (locked(in_transaction(checking())), "lock expires", ABOUT_REDIS),
+    "long lock": (locked(in_transaction(checking()), ttl=3_000), "lock expires", ABOUT_REDIS),
+    "does nothing": (lambda me, return_id: "ack", "never credited"),
+    "always requeues": (lambda me, return_id: "requeue", "did not acknowledge"),
+    "no result": (lambda me, return_id: SOLUTION(me, return_id) and None, "returned None"),
+    "fixed amount": (conditional(lambda db, _, key: add(db, 30, key)), "its own customer"),
+    "every return": (conditional(record=RECORD.replace("id = ?", "id <> -?")), "runs alone"),
+    "ignores the count": (in_transaction(conditional(checks_count=False)), "finished job"),
+    "plain check": (in_transaction(checking()), "both can pass a check"),
+    "row lock without a transaction": (checking("FOR UPDATE"), "both can pass a check"),
+    "lock without a TTL": (locked(SOLUTION, ttl=None), "able to finish", ABOUT_REDIS),
+    "record in Redis": (recorded_in_redis, "crashes", ABOUT_REDIS),
+    "drops a busy job": (locked(SOLUTION, busy="ack"), "If it cannot tell", ABOUT_REDIS),
+    "drops a job in an outage": (locked(SOLUTION, down="ack"), "goes down", ABOUT_REDIS),
+    "skips a locked row": (in_transaction(checking("FOR UPDATE SKIP LOCKED")), "cannot tell"),
+    "never commits": (never_commits, "transaction still open"),
+    "returns early": (returns_early, "transaction open"),
+    "hides errors": (hides_errors, "times out"),
+    "overwrites the credit": (in_transaction(conditional(read_and_write())), "A checkout"),
+    "no transaction": (conditional(), "saved together"),
+}
+
+
+@pytest.mark.parametrize("job", CORRECT.values(), ids=CORRECT)
 def test_correct_answers_pass(job):
-    mark = ch06.restock(job)
+    mark = credit_return(job)
     assert mark.solved, mark
 
 
-@pytest.mark.parametrize(
-    ("job", "feedback"),
-    [
-        (lambda me, product: "ack", "runs alone"),
-        (lambda me, product: "requeue", "runs alone"),
-        (answer(busy="ack"), "same product"),
-        (answer(busy=None), "returned None"),
-        (answer(key="lock:{worker}"), "same product"),
-        (answer(key="lock"), "different products"),
-        (answer(down="continue"), "unavailable"),
-        (answer(down="ack"), "unavailable"),
-        (retry_then(answer(busy="ack")), "slow checkout"),
-        (answer(key="lock:restock:{product}"), "slow checkout"),
-        (atomic_update, "slow checkout"),
-        (atomic_update_if_redis_is_down, "must fail closed"),
-        (ignore_database_errors, "did not reach the database"),
-        (answer(ttl=None), "needs a TTL"),
-        (answer(ttl=86_400), "needs a TTL"),
-        (answer(release="delete"), "deleted a lock"),
-        (answer(release=None), "not released"),
-    ],
-)
-def test_mistakes_are_explained(job, feedback):
-    mark = ch06.restock(job)
-    assert not mark.solved
+@pytest.mark.parametrize("name", WRONG)
+def test_mistakes_are_explained(name):
+    job, feedback, *about_redis = WRONG[name]
+    mark = credit_return(job)
+    assert not mark.solved and not mark.undecided, mark
     assert feedback in mark.sentence
-
-
-def test_a_refused_job_must_not_change_the_ttl_of_the_holder():
-    def job(me, product):
-        key, token = f"lock:stock:{product}", me.token()
-        if not me.redis.pipeline().setnx(key, token).expire(key, 10).execute()[0]:
-            return "requeue"
-        atomic_update(me, product)
-        with suppress(RedisError):
-            me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
-        return "ack"
-
-    assert "changed the TTL of a lock held by" in ch06.restock(job).sentence
+    assert (ABOUT_REDIS in mark.sentence) == bool(about_redis)

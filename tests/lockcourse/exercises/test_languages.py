@@ -9,6 +9,7 @@ import pytest
 
 from labkit import LabkitError, exercises
 from lockcourse.exercises import settings
+from lockcourse.exercises.former import former_exercises
 from lockcourse.exercises.php_forms import forms
 from lockcourse.exercises.readiness import problem
 from lockcourse.workbook import copies, files, progress
@@ -88,6 +89,22 @@ def test_a_cell_from_an_earlier_edition_grades_what_it_passes():
     assert run(source, "php").graded == PYTHON_GRADED
 
 
+@pytest.mark.needs("php", "postgresql")
+@pytest.mark.parametrize(
+    ("edit", "remark", "saved"),
+    [("", "It is still the starter", {}), ("// My attempt.", "", {"restock": "tried"})],
+)
+def test_a_former_exercise_still_grades_the_readers_php_file(edit, remark, saved):
+    form = forms()["restock"]
+    form.answer_file.write_text((files.CHECKOUT / form.answer_file).read_text("utf-8") + edit)
+    mark = run(former_exercises()[form.name].starter, "php")
+    assert (
+        mark.graded.partition(":")[0]
+        == f"Graded php/06-restock.php on PostgreSQL. {remark}".strip()
+    )
+    assert progress.load(Path()) == saved
+
+
 def test_an_exercise_without_a_php_form_says_so():
     assert "no PHP form" in run(cell("03", "renew_between_stages("), "php").graded
 
@@ -100,12 +117,13 @@ def test_an_unknown_language_is_refused():
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("form", forms().values(), ids=lambda form: form.name)
 def test_each_php_form_has_a_starter_and_a_cell_that_passes_the_language(form):
-    assert form.answer_file.is_file()
+    former = former_exercises().get(form.name)
+    assert form.answer_file.is_file() != bool(former)
     chapter = progress.items()[form.item].chapter
     first_chapter = form.name.partition("-")[0]  # An exercise that moves keeps its grader's name.
     graders = vars(getattr(exercises, f"ch{first_chapter}")).items()
     name = next(name for name, grader in graders if getattr(grader, "item_id", "") == form.item)
-    assert "language=my_language()" in cell(chapter, f".{name}(")
+    assert "language=my_language()" in (former.starter if former else cell(chapter, f".{name}("))
 
 
 @pytest.mark.mariadb_only

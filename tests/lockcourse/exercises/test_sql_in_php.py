@@ -2,7 +2,7 @@
 
 import pytest
 
-from lockcourse.exercises import ch01, ch05, ch05b, ch08
+from lockcourse.exercises import ch01, ch05, ch05b, ch06, ch08
 from lockcourse.workbook.files import CHECKOUT
 from tests.tiers import repeat_unless
 
@@ -15,6 +15,7 @@ EXERCISES = {
     "05-gift-card.php": (ch05.cash_in_gift_card, "A returned 50; B returned 50"),
     "05b-keep-one-card.php": (ch05b.keep_one_card, "A returned True; B returned True"),
     "05b-transfer.php": (ch05b.transfer_credit, "leads to a deadlock"),
+    "06-credit.php": (ch06.credit_return, "160 instead of 130"),
     "08-cancel.php": (ch08.cancel_once, "failover breaks"),
 }
 NEEDS = {"mysql": ["mysql"], "postgresql": [], "mariadb": ["mariadb", "mysql"]}

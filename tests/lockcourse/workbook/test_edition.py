@@ -10,6 +10,7 @@ from nbformat.v4 import new_code_cell, new_notebook
 
 from labkit import LabkitError, hints
 from lockcourse.exercises import settings
+from lockcourse.exercises.former import former_exercises
 from lockcourse.exercises.php_forms import forms
 from lockcourse.workbook import files
 from lockcourse.workbook.edition import readers_edition
@@ -69,7 +70,8 @@ def test_the_hint_and_solution_are_in_the_chosen_language(form, tmp_path, monkey
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv(files.MODE_VARIABLE, raising=False)
     copies = (readers_edition(path.read_text("utf-8")) for path in ORIGINALS)
-    assert any(f'hints(\\"{form.name}\\")' in copy for copy in copies)
+    is_current = any(f'hints(\\"{form.name}\\")' in copy for copy in copies)
+    assert is_current != (form.name in former_exercises())
 
     in_python = hints(form.name).data
     assert "```python" in in_python and "```php" not in in_python

@@ -64,3 +64,11 @@ def test_a_reset_restores_the_files_that_its_chapter_names_whatever_their_number
         (project.copies / name).unlink()
     project.reset()
     assert (project.copies / moved).exists() and not (project.copies / STARTER).exists()
+
+
+def test_a_former_exercises_file_goes_only_to_readers_who_had_it(project):
+    (project.source / "php/01-former.php").write_text("starter")
+    project.publish("# No exercise.")
+    (project.copies / STARTER).unlink()
+    project.update()
+    assert [path.name for path in project.copies.glob("php/*.php")] == ["01-spend.php"]
