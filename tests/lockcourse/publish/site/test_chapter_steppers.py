@@ -37,14 +37,14 @@ def test_a_published_stepper_keeps_its_address_and_a_new_one_uses_its_cell():
     assert "deduct(me):" in new.html
 
 
-def test_the_page_of_a_stepper_hides_nothing_and_records_no_progress():
+def test_the_page_of_a_stepper_hides_nothing_and_records_the_same_progress():
     widget = be_the_scheduler(
         Place("07", "c"), buy, ["A", "B"], hide="server", progress_id="two-for-one", **CHECKOUT
     )
     inline, page = map(settings_in, (widget.html, widget.files["steppers/07-c.html"]))
     fields = ("schedules", "hidden", "progressId")
     assert [inline[name] for name in fields] == [["A", "B"], ["server"], "two-for-one"]
-    assert [page[name] for name in fields] == [[""], [], ""]
+    assert [page[name] for name in fields] == [[""], [], "two-for-one"]
 
 
 @pytest.mark.parametrize(
