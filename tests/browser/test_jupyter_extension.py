@@ -282,8 +282,13 @@ def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chap
     check_that_an_error_stops_cells_that_reach_the_kernel_late(page)
 
     page.keyboard.press("Shift")  # Any key ends the hold of Run All.
-    page.evaluate(f"{PANEL}.content.scrollToItem(1, 'start')")
-    page.wait_for_function("Object.values(localStorage).includes('before-the-place')")
+    page.wait_for_function(
+        f"""() => {{
+        {PANEL}.content.widgets[1].node.scrollIntoView();  // again, while the heights settle
+        return Object.values(localStorage).includes('before-the-place');
+    }}""",
+        polling=200,
+    )
     page.reload()
     expect(page.locator(".jp-Cell.jp-mod-active")).to_contain_text("A paragraph.")
     expect(page.locator(".jp-Cell.jp-mod-active")).to_be_in_viewport()
