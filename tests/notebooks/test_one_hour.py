@@ -95,7 +95,7 @@ def test_fencing_can_reject_the_holder_but_loses_no_money() -> None:
 def test_laravels_lock_has_the_ttl_and_the_short_wait_that_the_text_explains() -> None:
     in_python = re.findall(r"timeout=(\d+)", STAMPEDE)
     in_laravel = re.findall(r"(?:'lock:report',|block\()\s+(\d+)", block("one", "Cache::lock("))
-    assert in_python == in_laravel == ["3", "5"]
+    assert in_python == in_laravel == ["3", "6"]
 
 
 def test_the_six_questions_are_those_of_chapter_10():
