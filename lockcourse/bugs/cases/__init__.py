@@ -76,5 +76,5 @@ compares the token, so it may have deleted another worker's lock.
    ```
 
 A new bug class also needs an entry in `catalogue.py`, and its chapter in
-`lockcourse/publish/site/chapters.py`.
+`lockcourse/publish/site/chapters.py`. Its design goes into `lockcourse/bugs/designs.toml`.
 """

@@ -43,7 +43,8 @@ const cases = [...document.querySelectorAll("#classes li")].map((item) => {
   return { item, sentences, names, bonus: "common" in item.dataset ? COMMON_BONUS : 1 };
 });
 const has = (word) => ({ sentences }) => sentences.some(({ terms }) => terms.has(word));
-const weight = (word) => Math.log(1 + cases.length / (1 + cases.filter(has(word)).length));
+/* The root keeps one rare word, which is often incidental, from outweighing the rest of the query. */
+const weight = (word) => Math.sqrt(Math.log(1 + cases.length / (1 + cases.filter(has(word)).length)));
 
 /* Return up to 12 cases that score more than half as much as the best, in descending order. An
    exact name wins, and short sentences beat long ones. `weakMatch` means that even the best case
