@@ -7,8 +7,8 @@ CHAPTERS = {
     "04-fence-the-late-write": "F24 F25",
     "05-let-the-database-decide": "F27 F28 F31 F33 F49",
     "05b-avoid-the-traps": "F29 F30 F35 F37",
-    "06-wait-retry-or-queue": "F18 F36 F42 F43 F44 F46",
-    "07-handle-an-unknown-answer": "F13 F14 F15 F16 F17 F22 F32 F48",
+    "06-wait-retry-or-queue": "F18 F36 F42 F43 F44 F46 F48",
+    "07-handle-an-unknown-answer": "F13 F14 F15 F16 F17 F22 F32",
     "08-lose-the-lock-server": "F19 F23 F26",
 }
 
