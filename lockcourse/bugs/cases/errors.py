@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
+from dataclasses import replace
 from typing import Any
 
 import redis
@@ -24,8 +25,8 @@ from lockcourse.bugs.rules import (
 )
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, release
 from locklab.engine.invariants.builtin import no_self_deadlock
-from locklab.engine.invariants.vacuity import needing, worker_failure
-from locklab.engine.runtime.handles import Lab, Me
+from locklab.engine.invariants.vacuity import worker_failure
+from locklab.engine.runtime.handles import Me
 from locklab.locks import Acquired, CompareAndDelete, Unknown
 
 # -- both the body and the release fail -----------------------------------------------------------
@@ -176,10 +177,11 @@ def acquire_retry_worker(*, read_back: bool, same_token: bool = True) -> Worker:
     return worker
 
 
-@needing(worker_failure)
-def released_after_error(lab: Lab) -> str | None:
-    """The lock is released after an error in the critical section."""
-    return lock_is_released(lab)
+released_after_error = replace(
+    lock_is_released,
+    name="The lock is released after an error in the critical section",
+    needs=(worker_failure,),
+)
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
