@@ -69,6 +69,46 @@ LISTING);
     assert php(code) == ["LockTimeoutException", True, "RedisException"]
 
 
+@pytest.fixture
+def deliver(php, real):
+    """Deliver the job twice. Return its error, the return's amount and state, and the credit."""
+    db = real(
+        "MariaDB",
+        "CREATE TABLE customers (id INT PRIMARY KEY, credit INT)",
+        "CREATE TABLE returns (id INT PRIMARY KEY, customer_id INT, amount INT, state TEXT)",
+        "INSERT INTO customers VALUES (1, 100)",
+        "INSERT INTO returns VALUES (7, 1, 30, 'pending')",
+    )
+    job = listing("06", "$returnId")
+    return lambda code: php(
+        "bootLaravel(); $returnId = 7; $error = null; $rival = new PDO($dsn);",
+        code,
+        f"try {{ {job} {job} }} catch (Exception $e) {{ $error = class_basename($e); }}",
+        "$row = $rival->query('SELECT amount, state, credit FROM returns, customers');",
+        "echo json_encode([$error, ...$row->fetch(PDO::FETCH_NUM)]);",
+        dsn=db.dsn,
+    )
+
+
+@pytest.mark.needs("mariadb")
+def test_the_amount_cannot_change_between_the_jobs_read_and_its_record(deliver):
+    correct_after_each_query = r"""
+        $rival->exec('SET innodb_lock_wait_timeout = 0');
+        \Illuminate\Support\Facades\DB::listen(function () use ($rival) {
+            try {
+                $rival->exec("UPDATE returns SET amount = 50 WHERE state = 'pending'");
+            } catch (PDOException) {
+            }
+        });"""
+    assert deliver(correct_after_each_query) == [None, 30, "credited", 130]
+
+
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize("code", ["$returnId = 8;", "$rival->exec('UPDATE customers SET id = 2');"])
+def test_a_job_without_its_return_or_customer_fails_and_records_nothing(deliver, code):
+    assert deliver(code) == ["RecordsNotFoundException", 30, "pending", 100]
+
+
 def test_the_example_jobs_attempts_outlast_a_crashed_holders_lock():
     job = (ROOT / "examples/laravel-app/fixes/without-overlapping.php").read_text("utf-8")
     tries, delay, ttl = map(int, re.findall(r"(?:\$tries = |After\()(\d+)", job))
