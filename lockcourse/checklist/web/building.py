@@ -11,6 +11,7 @@ from lockcourse.checklist.web.data import TITLE, pack, packed
 FOLDER = Path(__file__).parent
 _IMPORT = re.compile(r'^import .* from "(.+)";\n', re.M)
 _EXPORT = re.compile(r"^export (?!default)", re.M)
+_COMMENT_LINE = re.compile(r"^ *//.*\n", re.M)
 
 
 def page(manual: str = "") -> str:
@@ -50,7 +51,10 @@ def situation_links() -> str:
 
 
 def bundle(*entries: str) -> str:
-    """Join modules and their imports into one. Their top-level names must be distinct."""
+    """Join modules and their imports into one. Their top-level names must be distinct.
+
+    Lines that start with // are left out to keep the page small, even in a template literal.
+    """
     sources: dict[Path, str] = {}
 
     def add(path: Path) -> None:
@@ -62,7 +66,7 @@ def bundle(*entries: str) -> str:
 
     for entry in entries:
         add((FOLDER / entry).resolve())
-    return "\n".join(sources.values())
+    return _COMMENT_LINE.sub("", "\n".join(sources.values()))
 
 
 def file(name: str) -> str:
