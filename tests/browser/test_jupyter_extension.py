@@ -303,7 +303,7 @@ def check_that_an_error_stops_cells_that_reach_the_kernel_late(page):
     expect(notices).to_contain_text(["SyntaxError, so the cells below it did not run"])
     assert [bool(cell["count"]) for cell in page.evaluate(CELLS)] == [True, False, False]
     expect(page.get_by_text("[*]")).to_have_count(0)
-    expect(page.locator(".jp-Notebook-ExecutionIndicator")).to_contain_text("Executed")
+    expect(page.locator(".jp-Notebook-ExecutionIndicator")).to_have_attribute("data-status", "idle")
 
 
 @pytest.mark.repeat
