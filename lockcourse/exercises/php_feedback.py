@@ -46,6 +46,9 @@ _MISSING_CLASS = re.compile(r'Class "(?:\S+\\)?(\w+)" not found')
 _MISSING_CONSTANT = re.compile(r'Undefined constant "(?:\S+\\)?(\w+)"')
 _PREPARE = re.compile(r"^[ \t]*((?P<name>\$\w+) *= *)?\$\w+->prepare\((?s:.*?)\);", re.MULTILINE)
 _CONNECTIONS = {"pdo": "$db, which is a PDO connection", "redis": "$redis, which is phpredis"}
+_PHP_CONSTANTS = {"True": "true", "False": "false", "None": "null"}
+#: In quotes, the word is the reader's own string. "None" can also start a sentence.
+_PYTHON_CONSTANT = re.compile(r"""(?<!['"])\b(True|False|(?<=returned )None)\b(?!['"])""")
 #: What a document or a web page substitutes for spaces and quotes.
 _PASTED = re.compile("[\u00a0\u2000-\u200b\u202f]|(?P<quote>[\u2018\u2019\u201c\u201d])")
 #: The warnings that indicate a slip, unlike those about a connection that timed out.
@@ -104,6 +107,18 @@ def _runaway_feedback(error: str) -> str:
     return ""
 
 
+def _in_php(mark: Mark) -> Mark:
+    """Spell the constants in a grader's feedback, and in its trace's violation, as PHP does."""
+
+    def respelled(text: str) -> str:
+        return _PYTHON_CONSTANT.sub(lambda match: _PHP_CONSTANTS[match[0]], text)
+
+    trace = mark.trace
+    if trace and trace.broken:
+        trace = replace(trace, broken=respelled(trace.broken))
+    return replace(mark, sentence=respelled(mark.sentence), trace=trace)
+
+
 def explained(mark: Mark, path: Path, log: RunLog) -> Mark:
     """Return the mark with the error, the lines and the output that concern it."""
     return _Answer(path, log).explain(mark)
@@ -135,7 +150,7 @@ class _Answer:
             return Mark(False, sentence)
         trace = None if mark.solved else mark.trace
         outputs = self._outputs(trace)
-        mark = replace(mark, output=self._printed(outputs))
+        mark = replace(_in_php(mark), output=self._printed(outputs))
         if mark.solved or mark.undecided:
             return mark
         origins = self._origins(trace) if trace else Origins({}, {})

@@ -6,6 +6,7 @@ import pytest
 
 from lockcourse.exercises import ch01, php, php_feedback
 from lockcourse.exercises.marking import Criterion, Mark, mark_fix
+from lockcourse.exercises.php_worker import RunLog
 from locklab import simulate
 from tests.requirements import linux_only
 
@@ -158,6 +159,13 @@ def test_only_a_failed_statement_is_blamed_on_sql(body, start, blames_sql):
     assert mark.sentence.startswith(start)
     assert ("dialect" in mark.sentence) == blames_sql
     assert ("answer.php:2" in mark.excerpt) == (start != "Your function fails")
+
+
+def test_feedback_spells_constants_as_php_does(tmp_path):
+    mark = Mark(False, "None of them returned None or 'True'. Return True or False.")
+    (tmp_path / "answer.php").touch()
+    explained = php_feedback.explained(mark, tmp_path / "answer.php", RunLog())
+    assert explained.sentence == "None of them returned null or 'True'. Return true or false."
 
 
 @pytest.mark.needs("php")

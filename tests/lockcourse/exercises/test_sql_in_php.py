@@ -13,7 +13,7 @@ FOLDER = CHECKOUT / "php"
 EXERCISES = {
     "01-spend.php": (ch01.spend_credit, "worth 50, but deducted 30"),
     "05-gift-card.php": (ch05.cash_in_gift_card, "A returned 50; B returned 50"),
-    "05b-keep-one-card.php": (ch05b.keep_one_card, "A returned True; B returned True"),
+    "05b-keep-one-card.php": (ch05b.keep_one_card, "A returned true; B returned true"),
     "05b-transfer.php": (ch05b.transfer_credit, "leads to a deadlock"),
     "06-credit.php": (ch06.credit_return, "160 instead of 130"),
     "08-cancel.php": (ch08.cancel_once, "failover breaks"),
@@ -34,6 +34,7 @@ def test_the_starter_fails_and_the_solution_passes(name, database):
     starter = grader(FOLDER / name, database=database)
     assert not starter.solved
     assert feedback in starter.sentence
+    assert "True" not in starter.trace.broken
     assert starter.php == (FOLDER / name).read_text("utf-8").rstrip()
     solution = (FOLDER / "solutions" / name).read_text("utf-8")
     mark = grader(solution.replace("<?php", "<?php namespace Shop;"), database=database)
