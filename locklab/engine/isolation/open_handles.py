@@ -85,12 +85,14 @@ def _standard_output() -> Iterator[os.stat_result]:
 
 
 def _file_path(file: Any, output: list[os.stat_result]) -> str:
-    with contextlib.suppress(OSError, ValueError):  # It is closed or detached.
+    # It may be closed or detached, or wrap an object that has no descriptor.
+    with contextlib.suppress(OSError, ValueError, AttributeError):
         if not file.writable():
             return ""
         status = os.fstat(file.fileno())
         is_output = any(os.path.samestat(status, each) for each in output)
         if stat.S_ISREG(status.st_mode) and status.st_nlink and not is_output:
-            name = "" if isinstance(file.name, int) else os.path.realpath(os.fsdecode(file.name))
-            return path_of(file.fileno()) or name
+            if path := path_of(file.fileno()):
+                return path
+            return "" if isinstance(file.name, int) else os.path.realpath(os.fsdecode(file.name))
     return ""

@@ -11,8 +11,9 @@ import sqlite3
 import subprocess
 import sys
 import tempfile
-from io import StringIO
+from io import StringIO, TextIOWrapper
 from pathlib import Path
+from unittest.mock import Mock
 
 import psycopg
 import pymysql
@@ -308,6 +309,14 @@ class TestWhatNeedsNoOption:
             _, databases = OpenHandles().find()
         names = {Path(path).name for path in databases.values()}
         assert "dev.db" in names and "db" not in names
+
+
+def test_a_stream_without_a_descriptor_is_no_open_file():
+    sink = Mock(spec=["readable", "writable", "seekable", "write", "flush", "close"], closed=False)
+    sink.seekable.return_value = False
+    with TextIOWrapper(sink, "utf-8") as stream, Path("report.txt").open("w") as file:
+        files, _ = OpenHandles().find()
+    assert file in files and stream not in files
 
 
 def test_invalid_options_are_rejected():
