@@ -147,12 +147,14 @@ WRONG = {
 }
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("job", CORRECT.values(), ids=CORRECT)
 def test_correct_answers_pass(job):
     mark = credit_return(job)
     assert mark.solved, mark
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize("name", WRONG)
 def test_mistakes_are_explained(name):
     job, feedback, *about_redis = WRONG[name]

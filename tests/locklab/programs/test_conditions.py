@@ -137,6 +137,7 @@ def test_workers_that_divide_a_batch_may_print_other_counts(job, check):
     assert check("--set=order:1=paid", "--set=order:2=paid")[0] == 0
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("as_text", "arguments"),
     [

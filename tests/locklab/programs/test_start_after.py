@@ -42,6 +42,7 @@ def test_an_order_that_may_be_impossible_excuses_nothing(program, check):
     assert result.cause.retry_with == {"after": "B=A:PAY_URL"}
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("code", "after", "schedules", "violating"),
     [

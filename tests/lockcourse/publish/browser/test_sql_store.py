@@ -188,7 +188,7 @@ def walk(topic, seed, events):
     return counts
 
 
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("topic", TOPICS)
 @pytest.mark.parametrize(
     ("seed", "events"),

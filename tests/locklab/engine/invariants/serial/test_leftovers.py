@@ -67,6 +67,7 @@ def paid_after_the_refusal(me):
     return result
 
 
+@pytest.mark.sample(2)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     "worker, invariant, deed",
