@@ -178,6 +178,7 @@ def test_an_outdated_flash_message_may_not_survive(laravel, options):
     assert report.startswith("FAILED") and '"On.";}"; at the end' in report, report
 
 
+@pytest.mark.repeat
 def test_the_winners_message_may_survive_and_both_may_make_the_same_change(laravel):
     sent = "session()->pull('coupon') && Redis::setnx('order', 1)"
     laravel(f"return {sent} ? back()->with('status', 'Sent.') : back()->withErrors('Too late.');")
@@ -193,6 +194,7 @@ def test_another_page_may_not_erase_a_message_that_symfony_would_keep(tmp_path, 
     assert report.startswith(("FAILED", "UNDECIDED")) and "Done: /ping" in report, report
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_user_with_a_database_session_is_still_logged_in_on_the_next_day(laravel):
     route = "abort_unless(session('coupon'), 401); $isDue = time() > START + 86400;"
@@ -242,6 +244,7 @@ def test_a_loser_that_does_not_say_so_is_not_excused(laravel, loser):
     assert "Reason: work_missing" in check(OPTION)
 
 
+@pytest.mark.repeat
 def test_without_the_option_missing_work_is_not_blamed_on_the_middleware_alone(laravel):
     laravel("return locked(add(...)) ?: back()->with('status', 'Added.');")
     report = check()
@@ -256,6 +259,7 @@ def test_a_loser_may_not_spend_what_is_in_its_session(laravel):
     assert check(OPTION, "--ignore=sessions").startswith(SESSION)
 
 
+@pytest.mark.repeat
 def test_a_wrong_value_in_a_private_session_is_shown(laravel):
     laravel("Redis::incr('orders'); session(['order' => Redis::get('orders')]); return 'Done';")
     assert "with 'order=2' in its session, but would have got 'order=1'" in check(OPTION)
@@ -277,6 +281,7 @@ def test_without_the_option_a_cart_is_not_excused_by_the_throttle(laravel):
     assert check(before="AB=GET /form").startswith("FAILED")
 
 
+@pytest.mark.repeat
 def test_a_lost_cart_fails_although_the_response_shows_it_too(laravel):
     laravel("session()->push('cart', 'tea'); return ['items' => count(session('cart'))];")
     assert check(before=DOUBLE_CLICK).startswith("FAILED")

@@ -76,6 +76,7 @@ def test_a_deadline_that_changes_only_the_body_is_tried(check, grace_s):
     assert report.startswith("UNDECIDED") and "80 and 100" in report, report
 
 
+@pytest.mark.repeat
 def test_a_price_that_ends_within_the_session_is_not_taken_for_the_time(check):
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
     report = check(PRICE.replace("GRACE", "-86000") + route, "--deadline=401000")
