@@ -14,7 +14,7 @@ from locklab.engine.invariants.ownership import delivered_replies
 from locklab.engine.invariants.serial.comparison.records import Record, delta
 from locklab.engine.invariants.serial.serializability import SoloRun
 from locklab.engine.model.commands import Command
-from locklab.engine.model.contents import differences, scan
+from locklab.engine.model.contents import scan
 from locklab.engine.model.response import response_in
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.transitions import Transition
@@ -66,7 +66,7 @@ class DataAccess:
     def observe(self, transition: Transition) -> None:
         for _, command, reply in delivered_replies(transition):
             self._record_query(command, reply, transition.after)
-        before, after = differences(transition.before, transition.after)
+        before, after = transition.changes
         if transition.command is None or before == after:
             return
         is_conditional = writes_if_absent(transition.command)

@@ -47,9 +47,11 @@ The comparison may rename these two together, but the quantity must match exactl
 
 from __future__ import annotations
 
+import functools
 import sys
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator
+from typing import NamedTuple
 
 from locklab.engine.invariants.serial.comparison.atoms import NUMBER, Atom, split
 from locklab.engine.invariants.serial.comparison.records import Record
@@ -58,6 +60,17 @@ from locklab.engine.model.store import Contents
 
 #: The index of a cell (0 for the record's name), and of an atom in it.
 Place = tuple[int, int]
+#: How many records each cache remembers. Most final states have the same few rows and responses.
+RECENT_RECORDS = 4096
+
+
+class _Marked(NamedTuple):
+    """A number in a place that had markers of one domain. `seen` has all that was there."""
+
+    place: Place
+    domain: str
+    digits: str
+    seen: set[str]
 
 
 class References:
@@ -95,6 +108,9 @@ class References:
             for _, atom, contexts in self._numbers(record):
                 for context in contexts:
                     self._seen[context].add(atom.digits)
+        # `ids` grows with each serial run, so whatever depends on it is not cached.
+        self._named = functools.lru_cache(RECENT_RECORDS)(lambda each: tuple(numbers_in(each)))
+        self._marked = functools.lru_cache(RECENT_RECORDS)(self._find_marked)
 
     @property
     def unconfirmed(self) -> set[Position]:
@@ -105,14 +121,12 @@ class References:
         """Return the domain and value of each number that is in a place for IDs."""
         found = {
             (0, position.atom): (position.domain, number)
-            for position, number in numbers_in(record)
+            for position, number in self._named(record)
             if self._is_generated(position)
         }
-        if self._markers:
-            for place, atom, contexts in self._numbers(record):
-                seen = next((self._seen[key] for key in contexts if key in self._seen), set())
-                if domain := self._domain_of(seen):
-                    found[place] = domain, atom.digits
+        for place, domain, digits, seen in self._marked(record) if self._markers else ():
+            if seen.isdisjoint(self._ids.issued[domain]):  # No other number could pass for an ID.
+                found[place] = domain, digits
         return found
 
     def defined_by(self, record: Record) -> set[tuple[str, str]]:
@@ -127,13 +141,14 @@ class References:
     def _is_generated(self, position: Position) -> bool:
         return position in self._ids and position not in self._refuted | self.unconfirmed
 
-    def _domain_of(self, numbers: set[str]) -> str | None:
-        """Return the only domain of these markers, unless another number could pass for an ID."""
-        domains = {self._markers[number] for number in numbers & self._markers.keys()}
-        if len(domains) != 1:
-            return None
-        (domain,) = domains
-        return None if numbers & self._ids.issued[domain] else domain
+    def _find_marked(self, record: Record) -> list[_Marked]:
+        found = []
+        for place, atom, contexts in self._numbers(record):
+            seen = next((self._seen[key] for key in contexts if key in self._seen), set())
+            domains = {self._markers[number] for number in seen & self._markers.keys()}
+            if len(domains) == 1:
+                found.append(_Marked(place, domains.pop(), atom.digits, seen))
+        return found
 
     def _numbers(self, record: Record) -> Iterator[tuple[Place, Atom, tuple[Hashable, Hashable]]]:
         """Yield each number with a specific and a general description of its context.

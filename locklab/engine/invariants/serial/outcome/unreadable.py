@@ -12,6 +12,7 @@ computed from the old one, which only the user knows.
 Known gap: a value of less than 88 characters is taken for a random token, so its loss passes.
 """
 
+import functools
 import re
 from collections.abc import Container, Iterator
 from dataclasses import replace
@@ -127,7 +128,12 @@ def values_in(contents: Contents, name: str, column: str = "") -> set[Label]:
     return _labels_in(key.value)
 
 
+@functools.lru_cache(maxsize=1024)
+def _long_values(text: str) -> tuple[str, ...]:
+    return tuple(_LONG_VALUE.findall(text))
+
+
 def _labels_in(data: object) -> set[Label]:
-    shown = ((value, apply_display_names(value)) for value in _LONG_VALUE.findall(str(data)))
+    shown = ((value, apply_display_names(value)) for value in _long_values(str(data)))
     unreadable = (text for value, text in shown if len(text) < len(value) * _MIN_READABLE_SHARE)
     return {Label(*match.groups()) for match in map(_LABEL.search, unreadable) if match}
