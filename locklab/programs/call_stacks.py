@@ -31,7 +31,7 @@ from locklab.programs.php.uncaught import WRAPPER
 from locklab.programs.recorded_path import RecordedPath, find_path
 from locklab.programs.reply_tree import Node, repeat_step
 from locklab.programs.web.application import ROUTER
-from locklab.programs.web.server_process import ServerProcess
+from locklab.programs.web.server_run import ServerRun
 from locklab.programs.worker import ExternalWorker
 
 _HOOKS = Path(__file__).with_name("stack_hooks")
@@ -215,7 +215,7 @@ class _Run:
         """Trigger the hook. Python usually answers at once, and PHP only after the reply."""
         run = self._controller.run
         run.files.wake()  # the hook appends to its log, which a suspended run may not open
-        if isinstance(run, ServerProcess):
+        if isinstance(run, ServerRun):
             self._server_pid = run.waiting_pid()
             os.kill(self._server_pid, signal.SIGURG)
         else:

@@ -23,8 +23,8 @@ from locklab.engine.model.commands import (
     Reply,
     SendCommand,
 )
-from locklab.programs.child_process import ChildProcess
 from locklab.programs.determinism import clock
+from locklab.programs.program_run import ProgramRun
 from locklab.programs.proxies.http_proxy import HttpProxy
 from locklab.programs.proxies.redis_proxy import RedisProxy
 from locklab.programs.proxies.sql_proxy import SqlProxy
@@ -60,7 +60,7 @@ class Connections:
     def __init__(
         self,
         name: str,
-        run: ChildProcess,
+        run: ProgramRun,
         reset_on_loss: bool,
         make_sql_proxy: Callable[[SendCommand, str], ConnectionProxy] | None,
         redis_version: str,

@@ -2,6 +2,9 @@
 // Reports an exception that reaches the handler of set_exception_handler; see uncaught.py.
 // The script is required at the top level, so that its variables stay global.
 if (PHP_SAPI === 'cli-server') {
+    if (getenv('LABKIT_RUN_FILE')) {
+        require_once __DIR__ . '/reused_server.php';
+    }
     require_once __DIR__ . '/after_response.php';
 }
 if (get_cfg_var('locklab.earlier_prepend_file')) {

@@ -13,8 +13,12 @@ The modules, starting from the entry point:
     session_use         reads a session's changes from the commands that load and save it
     private_state       answers the commands of its middleware from recordings
     request_controller  sends a request, and decides when the server sleeps or has finished
-    server_process      one run of the server, and the wait of the thread that handles a request
+    server_run          one run of the server, and the wait of the thread that handles a request
+    server_process      the server's process, its port and its descendants
+    server_pool         lets one PHP server serve many runs
+    php_server          tells whether such a server has kept anything from a run
     threads             what each of the server's threads is blocked in
+    lone_thread         the same at less cost, for a server with one thread
     listeners           finds the ports on which the server listens
     exchange            one request and its response
     results             collects a request's result

@@ -22,7 +22,7 @@ from locklab.programs.web.exchange import RawResponse
 from locklab.programs.web.forms import Page
 from locklab.programs.web.request_controller import Conversation, RequestFailed
 from locklab.programs.web.request_worker import RequestWorker
-from locklab.programs.web.server_process import ServerProcess
+from locklab.programs.web.server_run import ServerRun
 from locklab.programs.web.session import SAFE_METHODS, Session, path_of
 from locklab.programs.web.session_files import take_session_files
 from locklab.programs.web.syntax import HOST, Request, parse_request
@@ -42,7 +42,7 @@ class Server(NamedTuple):
 
     app: Application
     environment: Mapping[str, str]
-    converse: Callable[[ServerProcess], Conversation]
+    converse: Callable[[ServerRun], Conversation]
 
 
 @dataclass(frozen=True)
@@ -89,7 +89,7 @@ class Preparation:
             if step.session.files and len(step.names) > 1:
                 raise LabkitError(_SHARED_FILE_MESSAGE.format(names=" and ".join(step.names)))
 
-    def _converse(self, steps: Sequence[_Step], run: ServerProcess) -> Conversation:
+    def _converse(self, steps: Sequence[_Step], run: ServerRun) -> Conversation:
         for step in steps:
             earlier = set(run.files.holds)
             try:

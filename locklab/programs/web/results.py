@@ -8,10 +8,10 @@ from urllib.parse import quote
 from locklab.engine.model.response import Response
 from locklab.programs.determinism.random_values import ValueMap
 from locklab.programs.web.exchange import RawResponse
-from locklab.programs.web.server_process import ServerProcess
+from locklab.programs.web.server_run import ServerRun
 
 
-def result_of(raw: RawResponse, run: ServerProcess, value_map: ValueMap) -> Response:
+def result_of(raw: RawResponse, run: ServerRun, value_map: ValueMap) -> Response:
     """Return the result with canonical tokens, which are those that the data contains."""
     owners = run.policy.files.sessions.owners
     created = [path for path, owner in tuple(owners.items()) if owner is run.files]

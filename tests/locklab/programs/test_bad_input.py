@@ -78,7 +78,7 @@ def test_a_scheduler_that_starts_late_need_not_connect(php):
 
 
 def test_an_endless_loop_times_out(php, monkeypatch):
-    receive = controller.ChildProcess.receive
+    receive = controller.ProgramRun.receive
 
     def receive_until_it_loops(run, *arguments):
         """The short timeout applies only to the loop, because PHP may be slow to start."""
@@ -86,7 +86,7 @@ def test_an_endless_loop_times_out(php, monkeypatch):
             monkeypatch.setattr(controller, "COMMAND_TIMEOUT_S", 0.3)
         return receive(run, *arguments)
 
-    monkeypatch.setattr(controller.ChildProcess, "receive", receive_until_it_loops)
+    monkeypatch.setattr(controller.ProgramRun, "receive", receive_until_it_loops)
     message = message_of(php('$redis->get("k"); echo "working\n"; while (true);'))
     assert "has not sent a command to Redis for 0.3 s, and neither sleeps nor exits" in message
 
@@ -94,7 +94,7 @@ def test_an_endless_loop_times_out(php, monkeypatch):
 def test_the_time_limit_interrupts_a_busy_program(php, monkeypatch):
     monkeypatch.setattr(controller, "_SLOW_COMMAND_S", 0)
     monkeypatch.setattr(time_limit, "_clock", lambda: 0)
-    receive = controller.ChildProcess.receive
+    receive = controller.ProgramRun.receive
 
     def receive_until_it_loops(run, *arguments):
         """Time runs out once the program is in its loop, however long it takes to start."""
@@ -103,7 +103,7 @@ def test_the_time_limit_interrupts_a_busy_program(php, monkeypatch):
             monkeypatch.setattr(time_limit, "_clock", lambda: 31)
         return received
 
-    monkeypatch.setattr(controller.ChildProcess, "receive", receive_until_it_loops)
+    monkeypatch.setattr(controller.ProgramRun, "receive", receive_until_it_loops)
     worker = php('$redis->get("k"); echo "looping\n"; while (true);')
     found = explore(worker, check=anything, seconds_max=30)
     assert found.verdict == "gave up"

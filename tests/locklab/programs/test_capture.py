@@ -9,7 +9,7 @@ import pytest
 
 from locklab import explore, process
 from locklab.engine.runtime import time_limit
-from locklab.programs import action, child_process, markers
+from locklab.programs import action, markers, program_run
 from locklab.programs.capture import MAX_BYTES, Capture, OutputLimiter, line_batches
 from locklab.programs.determinism import random_values
 from tests.locklab.programs.python_program import command, search
@@ -39,7 +39,7 @@ def test_output_below_the_limit_is_accepted():
 def test_ordinary_output_is_not_parsed_line_by_line(monkeypatch):
     parsed = []
     monkeypatch.setattr(
-        child_process, "strip_terminal_codes", lambda line: parsed.append(line) or line
+        program_run, "strip_terminal_codes", lambda line: parsed.append(line) or line
     )
     assert search("print('x\\n' * 300_000)").verdict == "holds within bounds"
     assert 0 < len(parsed) < 30_000
@@ -62,7 +62,7 @@ def test_short_lines_take_little_more_memory_than_their_bytes(line):
 @pytest.mark.parametrize(
     ("module", "function"),
     [
-        (child_process, "may_be_event"),
+        (program_run, "may_be_event"),
         (markers, "_parse_event"),
         (action, "_canonical_text"),
         (random_values, "split_parts"),

@@ -11,11 +11,11 @@ from locklab.engine.model.schedule import Move
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.program import Program
 from locklab.engine.replay import executing
-from locklab.programs.child_process import _readable
 from locklab.programs.connections import Connections
 from locklab.programs.controller import Controller
 from locklab.programs.determinism import clock
 from locklab.programs.isolation.sandbox import Sandbox
+from locklab.programs.program_run import _readable
 from tests.locklab.engine.programs import anything
 from tests.locklab.programs.conftest import PRELUDE
 

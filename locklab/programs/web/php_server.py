@@ -1,0 +1,164 @@
+"""A `php -S` process that serves one run after another, and the tests that it has kept nothing.
+
+PHP discards a script's variables, classes, settings and resources after each request, and
+`php/reused_server.php` resets a few things that it does not. So a used server behaves like a new
+one, unless an extension or the kernel remembers something. It is therefore used again only if:
+
+* it is PHP 8.2 or later, not thread-safe, and has only extensions from `STATELESS_EXTENSIONS`;
+* it has the descriptors that it had before its first request, so no persistent connection;
+* its working directory, user, umask, priority, limits and signal mask are unchanged too;
+* it has not started a thread that is still there, or any process.
+
+OPcache keeps the compiled code in memory, and checks each file's modification time on every
+request, as it does for a new process. So an edit is seen at once, whoever makes it.
+
+Known gaps:
+
+* These outlive a request unnoticed: a persistent connection to an SQLite database in memory, the
+  paths and catalogues of gettext, and counters such as those of `getrusage()` and
+  `opcache_get_status()`.
+* OpenSSL seeds its generator only in the first run that uses it. Later runs skip that draw, so
+  their tokens of the same length differ, and are recognized by comparing runs.
+* Runs in one server have the same process ID. Two runs that are compared to find such values never
+  share a server.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import stat
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import NamedTuple
+
+from locklab.engine.isolation.endpoints import Endpoint
+from locklab.programs.child_process import Launch
+from locklab.programs.determinism import clock
+from locklab.programs.determinism.seeding import RandomSource
+from locklab.programs.isolation.shared_files import Run
+from locklab.programs.php.php_settings import IN_MEMORY_SETTINGS, with_opcache
+from locklab.programs.web.application import Application
+from locklab.programs.web.server_process import ServerProcess
+
+#: The extensions that keep nothing between requests, other than connections, which have a
+#: descriptor, and System V objects, which the sandbox sees. FFI counts only while it is disabled.
+STATELESS_EXTENSIONS = frozenset(
+    """
+    bcmath bz2 calendar cli_server core ctype curl date dom exif ffi fileinfo filter ftp gd gettext
+    gmp hash iconv igbinary intl json lexbor libxml mbstring msgpack mysqli mysqlnd opcache openssl
+    pcntl pcre pdo pdo_mysql pdo_pgsql pdo_sqlite pgsql phar posix random readline redis reflection
+    session shmop simplexml sockets sodium spl sqlite3 standard sysvmsg sysvsem sysvshm tokenizer
+    uri uuid xml xmlreader xmlwriter xsl zip zlib
+    """.split()  # noqa: SIM905
+)
+_INHERITED_STATUS = re.compile(r"^(?:Umask|Uid|Gid|Groups|SigBlk|SigPnd|ShdPnd):.*", re.MULTILINE)
+_IGNORED_SIGNALS = re.compile(r"\nSigIgn:\t(\w+)")
+
+
+class _KernelState(NamedTuple):
+    """What the kernel remembers about a process, and a script can change."""
+
+    descriptors: dict[str, str]
+    attributes: tuple[object, ...]
+    ignored_signals: int
+
+    @classmethod
+    def of(cls, pid: int) -> _KernelState:
+        status = clock.read_proc(f"{pid}/status")
+        attributes = (
+            _INHERITED_STATUS.findall(status),
+            os.readlink(f"/proc/{pid}/cwd"),
+            clock.read_proc(f"{pid}/limits"),
+            os.getpriority(os.PRIO_PROCESS, pid),
+        )
+        (ignored,) = _IGNORED_SIGNALS.findall(status)
+        return cls(_descriptors(pid), attributes, int(ignored, 16))
+
+
+class PhpServer(ServerProcess):
+    """A server for runs with this launch.
+
+    Attributes:
+        is_stateless: whether its PHP is known to keep no state. Its first request shows that.
+    """
+
+    def __init__(self, app: Application, launch: Launch) -> None:
+        self.key = launch
+        php, *arguments = launch.command
+        settings = (word for setting in IN_MEMORY_SETTINGS for word in ("-d", setting))
+        environment = with_opcache(launch.environment, launch.folder)
+        command = php, *settings, *arguments
+        super().__init__(app, replace(launch, command=command, environment=environment))
+        self._run_file = self.socket_path.with_suffix(".run")
+        self.is_stateless = False
+        self._initial: _KernelState | None = None
+        self._startup_draws = Counter[tuple[int, int]]()
+
+    def _environment(self) -> dict[str, str]:
+        return super()._environment() | {"LABKIT_RUN_FILE": str(self._run_file)}
+
+    def begin_run(self, files: Run, now_ms: int, randomness: RandomSource | None) -> None:
+        self._run_file.touch()
+        self._randomness = randomness
+        if randomness is not None:
+            randomness.skip(self._startup_draws)
+        super().begin_run(files, now_ms, randomness)
+
+    def note_idle(self) -> None:
+        if self._initial is not None:
+            return
+        super().note_idle()
+        self._endpoints = self.own_endpoints()
+        self._initial = _KernelState.of(self.pid)
+        if self._randomness is not None:
+            self._startup_draws = self._randomness.position()
+
+    def note_extensions(self, names: Iterable[str]) -> None:
+        known = (name.lower().removeprefix("zend ") in STATELESS_EXTENSIONS for name in names)
+        self.is_stateless = all(known)
+
+    def own_endpoints(self) -> dict[Endpoint, set[int]]:
+        """A run asks before its request, when the descriptors are known to be the initial ones."""
+        return super().own_endpoints() if self._initial is None else self._endpoints
+
+    def supervisors(self, endpoint: Endpoint) -> set[int]:
+        return set() if self._lone_thread else super().supervisors(endpoint)
+
+    def stop_run(self) -> None:
+        """From now on, refuse whatever the script tries, and tell it that a timeout is ours."""
+        self.sandbox.refuses_all = True
+        self._run_file.unlink()
+
+    def has_writable_file(self) -> bool:
+        """Whether the script has a file open for writing, which the sandbox cannot take back."""
+        assert self._initial is not None
+        opened = _descriptors(self.pid).items() - self._initial.descriptors.items()
+        return any(
+            os.lstat(f"/proc/{self.pid}/fd/{fd}").st_mode & stat.S_IWUSR
+            for fd, target in opened
+            if not target.startswith("socket:") and target != self._initial.descriptors["2"]
+        )
+
+    @property
+    def is_alone(self) -> bool:
+        """Whether no inspection since its first request has found another thread or process."""
+        return self._lone_thread is not None
+
+    def is_as_new(self) -> bool:
+        """While it is idle, return whether its state in the kernel is the initial one."""
+        assert self._initial is not None
+        state = _KernelState.of(self.pid)
+        # A request begins by handling some signals that PHP's parent may have ignored.
+        ignores_more = state.ignored_signals & ~self._initial.ignored_signals
+        return state[:2] == self._initial[:2] and not ignores_more
+
+    def _clean_up(self) -> None:
+        self._run_file.unlink(missing_ok=True)
+        super()._clean_up()
+
+
+def _descriptors(pid: int) -> dict[str, str]:
+    folder = f"/proc/{pid}/fd"
+    return {fd: os.readlink(f"{folder}/{fd}") for fd in os.listdir(folder)}
