@@ -15,6 +15,7 @@
     backend          one connection to the server
     dialect          which statements can be replayed
     statement_races  races within statements, which no schedule covers
+    counters         reading and setting AUTO_INCREMENT counters
     sequences        reading and restoring MariaDB's sequences
     uuids            reproducible values for UUID()
     lock_waits       parsing InnoDB's status output

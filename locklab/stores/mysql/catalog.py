@@ -44,6 +44,7 @@ class Layout(NamedTuple):
         derived: the positions of the columns that are generated or have an ON UPDATE clause.
         timestamped: the positions of the columns that the server sets to the current time.
         is_versioned: whether it was created WITH SYSTEM VERSIONING.
+        auto_increment: the name of the AUTO_INCREMENT column, or "".
     """
 
     name: str
@@ -58,11 +59,7 @@ class Layout(NamedTuple):
     timestamped: tuple[int, ...] = ()
     engine: str = "InnoDB"
     is_versioned: bool = False
-
-    @property
-    def has_auto_increment(self) -> bool:
-        """Whether the table may have an AUTO_INCREMENT column."""
-        return "auto_increment" in self.create_sql.lower()
+    auto_increment: str = ""
 
     @property
     def in_any_index(self) -> list[int]:
@@ -186,6 +183,7 @@ def _layout(session: Backend, name: str, column_rows: list[Any], index_rows: lis
         ),
         derived=tuple(n for n in positions if n in generated or "on update" in extras[n]),
         timestamped=tuple(n for n in positions if "current_timestamp" in defaults[n] + extras[n]),
+        auto_increment=next((columns[n] for n in positions if "auto_increment" in extras[n]), ""),
     )
 
 

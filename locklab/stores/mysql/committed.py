@@ -13,6 +13,7 @@ from locklab.engine.model.store import Contents
 from locklab.sql import Statement
 from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.catalog import Catalog, Layout, only_inserts
+from locklab.stores.mysql.counters import read_counter, set_counter
 from locklab.stores.mysql.dialect import quoted
 from locklab.stores.mysql.sequences import Sequences
 from locklab.stores.mysql.table_reader import TableReader
@@ -20,10 +21,6 @@ from locklab.stores.mysql.table_writer import RESTORE_SQL_MODE, TableWriter
 from locklab.stores.rows import Table
 from locklab.stores.seed_rows import Baseline
 
-_AUTO_INCREMENTS = """
-SELECT table_name, auto_increment FROM information_schema.tables
-WHERE table_schema = DATABASE() AND table_name IN ({}) AND auto_increment IS NOT NULL
-"""
 #: By how much a TINYINT counter skips ahead, since it overflows after 127.
 _TINY_STEPS = range(30, 97)
 
@@ -75,7 +72,6 @@ class DataTracker:
         self.catalog = Catalog(session)
         layouts = self.catalog.layouts
         self._sequences = Sequences(session)
-        self._counted: set[str] = set()  # the tables for which the server has shown a counter
         self._reader = TableReader(session, layouts)
         self._baseline = Baseline(self._reader.read(layouts))
         counters = tuple(sorted(self._read_counters(layouts).items()))
@@ -133,13 +129,12 @@ class DataTracker:
         return self._known
 
     def _read_counters(self, layouts: Sequence[Layout]) -> dict[str, int]:
-        names = [each.name for each in layouts if each.has_auto_increment and not each.is_versioned]
-        sql = _AUTO_INCREMENTS.format(", ".join(map(self._session.literal, names)))
-        rows = self._session.run_sql(sql)[0] if names else ()
-        self._counted.update(name for name, _ in rows)
-        # After TRUNCATE, MySQL shows no counter until the first INSERT.
-        unused = [(name, 1) for name in names if name in self._counted]
-        return {name: int(value) for name, value in (*unused, *rows, *self._sequences.read())}
+        counters = {
+            layout.name: read_counter(self._session, layout)
+            for layout in layouts
+            if layout.auto_increment and not layout.is_versioned
+        }
+        return counters | {name: int(value) for name, value in self._sequences.read()}
 
     def restore(self, wanted: Committed, current: Committed | None) -> list[Layout]:
         """Restore the data, and return the tables that had to be created.
@@ -157,8 +152,6 @@ class DataTracker:
         counters, old_counters = dict(wanted.counters), dict(current.counters)
         # An INSERT advances the counter even if it is rolled back, which `current` may not show.
         old_counters |= self._read_counters([old for old in present if old.name in self._written])
-        self._sequences.restore(counters)
-        unknown_counters = []
         for layout, table in zip(wanted.layouts, wanted.tables, strict=True):
             name, writer = layout.name, TableWriter(self._session, layout)
             if resets_counter := layout not in present:
@@ -168,8 +161,8 @@ class DataTracker:
                 rebuild = name in self._needs_rebuild or (has_used_ids and name in self._written)
                 resets_counter = writer.restore(present[layout].rows, table.rows, rebuild=rebuild)
             if name in counters and (resets_counter or counters[name] != old_counters[name]):
-                unknown_counters.append(layout)
-        self._restore_counters(unknown_counters, counters)
+                set_counter(self._session, layout, counters[name])
+        self._sequences.restore(counters)  # last, because `set_counter` evaluates column defaults
         if wanted.layouts != self.catalog.layouts:
             self.catalog = Catalog(self._session, wanted.layouts)
         self._unread.clear()
@@ -178,18 +171,11 @@ class DataTracker:
         self._known = wanted
         return [layout for layout in wanted.layouts if layout not in present]
 
-    def _restore_counters(self, layouts: Sequence[Layout], wanted: dict[str, int]) -> None:
-        """Set the counters that are wrong. ALTER TABLE is slow, and most follow from the rows."""
-        actual = self._read_counters(layouts)
-        for name in (layout.name for layout in layouts):
-            if actual.get(name) != wanted[name]:
-                self._session.run_sql(f"ALTER TABLE {quoted(name)} AUTO_INCREMENT = {wanted[name]}")
-
 
 def _leaves_traces(layout: Layout, keeps_entries: bool) -> bool:
     """Whether a write may have effects that the committed rows do not show.
 
     These are deleted index entries, and rows that an engine cannot roll back.
     """
-    moves_entries = not keeps_entries and bool(layout.indexed or layout.has_auto_increment)
+    moves_entries = not keeps_entries and bool(layout.indexed or layout.auto_increment)
     return moves_entries or layout.engine != "InnoDB"

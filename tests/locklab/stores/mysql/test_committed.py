@@ -1,6 +1,7 @@
 """Tables are restored exactly, and only those that a statement can reach are visited."""
 
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 
@@ -96,6 +97,40 @@ def test_untouched_tables_are_neither_read_nor_written(workspace, monkeypatch):
     workspace.restore(workspace.initial)
     assert sent
     assert not [sql for sql in sent if "large" in sql or "part" in sql]
+
+
+#: Tables in which an INSERT with nothing but an ID succeeds, fails, or cannot be rolled back.
+COUNTED = {
+    "plain": "n INT NOT NULL) COMMENT 'ENGINE=InnoDB AUTO_INCREMENT=99'",
+    "checked": "n INT NOT NULL CHECK (n > 0))",
+    "taken": "n INT NOT NULL DEFAULT 1 UNIQUE)",
+    "myisam": "n INT) ENGINE=MyISAM",
+}
+
+
+def test_counters_are_raised_and_lowered_without_changing_rows(database):
+    schema = [
+        sql
+        for name, rest in COUNTED.items()
+        for sql in (
+            f"CREATE TABLE {name} (id INT AUTO_INCREMENT PRIMARY KEY, {rest}",
+            f"INSERT INTO {name} (n) VALUES (1)",
+        )
+    ]
+    on_server = (
+        "SELECT table_name, auto_increment FROM information_schema.tables "
+        "WHERE table_schema = DATABASE() AND auto_increment ORDER BY 1"
+    )
+    no_counter = "CREATE TABLE note (n INT COMMENT 'auto_increment')"
+    with closing(database(*schema, no_counter).store()) as store:
+        workspace = store._workspace
+        for next_id in 7, 3, 2:
+            counters = tuple((name, next_id) for name in sorted(COUNTED))
+            wanted = replace(workspace.initial, counters=counters)
+            workspace.restore(wanted)
+            assert {(name, int(n)) for name, n in workspace.run_sql(on_server)[0]} == {*counters}
+            reread = DataTracker(workspace._admin, []).initial
+            assert (reread.tables, reread.counters) == (wanted.tables, counters)
 
 
 @pytest.mark.parametrize(

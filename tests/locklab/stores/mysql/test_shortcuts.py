@@ -57,7 +57,7 @@ def test_a_dirty_read_sees_a_rollback(store):
     assert send(store, "B1", IDS, isolation="READ UNCOMMITTED") == []
 
 
-def test_a_counter_is_set_only_if_the_rows_do_not_imply_it(store, monkeypatch):
+def test_a_counter_is_restored_without_alter_table(store, monkeypatch):
     empty, sent, run_sql = store.snapshot(), [], Backend.run_sql
     send(store, "A1", "BEGIN", ADD, ADD, "ROLLBACK")
     with_gap = store.snapshot()
@@ -65,4 +65,4 @@ def test_a_counter_is_set_only_if_the_rows_do_not_imply_it(store, monkeypatch):
     for snapshot, next_id in (empty, 1), (empty, 1), (with_gap, 3), (with_gap, 3):
         store.restore(snapshot)
         assert send(store, "A1", "BEGIN", ADD, IDS) == [[next_id]]
-        assert any(sql.startswith("ALTER") for sql in sent) == (snapshot is with_gap)
+    assert not any(sql.startswith("ALTER") for sql in sent)
