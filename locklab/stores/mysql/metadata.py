@@ -123,6 +123,7 @@ class MetadataConnection(PassthroughBackend, Breakable):
         self.schema = schema
         self.tables = [str(name).lower() for (name,) in self.run_sql("SHOW TABLES")[0]]
         self.uuid_tables = {name for (name,) in self._text_rows(TABLES_WITH_UUID_DEFAULT)}
+        self._collations: dict[int, str] = {}
         self._cache: dict[tuple[Any, ...], Packets] = {}
         self._set_cache: dict[tuple[ClientSettings, str], tuple[Packets, ClientSettings]] = {}
 
@@ -234,8 +235,11 @@ class MetadataConnection(PassthroughBackend, Breakable):
     @breaks_if_interrupted
     def collation(self, number: int) -> str:
         """Return the SET NAMES statement for the collation ID in a client's handshake."""
-        rows = self._text_rows(
-            "SELECT character_set_name, collation_name FROM "
-            f"information_schema.collations WHERE id = {number}"
-        )
-        return f"SET NAMES {rows[0][0]} COLLATE {rows[0][1]}" if rows else "SET NAMES utf8mb4"
+        if number not in self._collations:
+            rows = self._text_rows(
+                "SELECT character_set_name, collation_name FROM "
+                f"information_schema.collations WHERE id = {number}"
+            )
+            names = f"{rows[0][0]} COLLATE {rows[0][1]}" if rows else "utf8mb4"
+            self._collations[number] = f"SET NAMES {names}"
+        return self._collations[number]

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import count
+from functools import lru_cache
 from typing import Any, NamedTuple
 
 import pymysql
@@ -137,8 +137,10 @@ def response_to_prepare(read: Callable[[], bytes]) -> Packets:
 def frame_packets(packets: Iterable[bytes], first: int = 1) -> bytes:
     """Prefix each payload with its length and a sequence ID, starting at `first`."""
     return b"".join(
-        len(packet).to_bytes(3, "little") + bytes([sequence_id % 256]) + packet
-        for sequence_id, packet in zip(count(first), packets)
+        [
+            (len(packet) | (sequence_id % 256) << 24).to_bytes(4, "little") + packet
+            for sequence_id, packet in enumerate(packets, first)
+        ]
     )
 
 
@@ -236,25 +238,25 @@ def _is_eof(packet: bytes) -> bool:
 
 def _first_row(packets: Packets) -> int:
     """Return the index at which the rows start, or 0 for an OK or error response."""
-    eof_positions = [
-        position for position, packet in enumerate(packets) if position and _is_eof(packet)
-    ]
-    return eof_positions[0] + 1 if len(eof_positions) == 2 else 0
+    if not _is_eof(packets[-1]):
+        return 0
+    column_count = int(MysqlPacket(packets[0], "utf-8").read_length_encoded_integer())
+    return column_count + 2  # after the count itself, the columns and an EOF
 
 
 def _columns(packets: Packets) -> list[Column]:
-    columns = []
-    for packet in packets[1 : _first_row(packets) - 1]:
-        column: Any = FieldDescriptorPacket(packet, "utf-8")
-        is_scalar = column.type_code in _INTEGERS | _NON_INTEGERS | _TEMPORALS
-        columns.append(
-            Column(
-                column.type_code,
-                bool(column.flags & _UNSIGNED_FLAG),
-                column.charsetnr == _BINARY_CHARSET and not is_scalar,
-            )
-        )
-    return columns
+    return list(map(_column, packets[1 : _first_row(packets) - 1]))
+
+
+@lru_cache(maxsize=4096)
+def _column(definition: bytes) -> Column:
+    column: Any = FieldDescriptorPacket(definition, "utf-8")
+    is_scalar = column.type_code in _INTEGERS | _NON_INTEGERS | _TEMPORALS
+    return Column(
+        column.type_code,
+        bool(column.flags & _UNSIGNED_FLAG),
+        column.charsetnr == _BINARY_CHARSET and not is_scalar,
+    )
 
 
 def _to_resp(packets: Packets, prepared: bool, statement: Statement) -> bytes:
