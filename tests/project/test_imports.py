@@ -209,6 +209,16 @@ def test_a_database_can_be_imported_without_its_driver():
     subprocess.run([sys.executable, "-c", code], check=True)
 
 
+@pytest.mark.slow(portable=True)
+def test_a_check_does_not_import_numpy_but_leaves_it_importable():
+    code = (
+        "import argparse, sys; from locklab.command.commands import explore_arguments; "
+        "explore_arguments(argparse.ArgumentParser()); "
+        "assert 'fakeredis' in sys.modules and 'numpy' not in sys.modules; import numpy"
+    )
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
 def test_no_lazy_export_has_the_name_of_a_submodule():
     """Importing the submodule would shadow the export."""
     shadowed = []

@@ -68,8 +68,10 @@ def find(product: str) -> Installation | None:
     private = (Path(sys.prefix, "bin"), *(Path(cache, "mysql-8.4/bin") for cache in caches))
     for directory in (*os.get_exec_path(), *map(str, private), *_INSTALL_DIRS):
         path = shutil.which("mariadbd" if product == MARIADB else "mysqld", path=directory)
-        found = _identify(os.path.abspath(path)) if path else None
-        # MariaDB also installs a program named mysqld.
+        # MariaDB also installs a program named mysqld. Asking for its version takes 40 ms.
+        if not path or (product == MYSQL and Path(path).resolve().name == "mariadbd"):
+            continue
+        found = _identify(os.path.abspath(path))
         if found and found.product == product and is_supported(product, found.version):
             return found
     return None
