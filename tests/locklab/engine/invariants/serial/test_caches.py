@@ -55,7 +55,7 @@ def order(me):
 @pytest.mark.slow
 def test_caches_agree_with_their_functions(hits):
     assert explore(order, setup=shop, check=serializable_outcome).verdict is Verdict.HOLDS
-    assert {"_find_terms", "_find_marked", "_find_unix_times", "_compare_data"} <= set(+hits)
+    assert {"_find_terms", "_find_marked", "_find_unix_times", "_compare_all"} <= set(+hits)
 
 
 def key(name, value):
