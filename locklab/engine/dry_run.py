@@ -146,17 +146,12 @@ class DryRun:
         return run
 
     def _space_for(self, initial: StateSpace, worker: str) -> StateSpace:
-        built = len(initial.others)
-        try:
-            return StateSpace(
-                {worker: self._program.workers[worker]},
-                monitors=[self._evidence],
-                budget={moves.TIME: 0},
-                stores_of=initial,
-            )
-        except BaseException:
-            del initial.others[built:]  # a space that is only half built cannot be closed
-            raise
+        return StateSpace(
+            {worker: self._program.workers[worker]},
+            monitors=[self._evidence],
+            budget={moves.TIME: 0},
+            stores_of=initial,
+        )
 
     def _take_steps(self, space: StateSpace, run: WorkerRun) -> None:
         for step in run_alone(

@@ -4,6 +4,7 @@ from contextlib import closing
 
 import pytest
 
+from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.solo import Sleep, run_alone
 from locklab.engine.search.state_space import STORE_STATE, StateSpace
 
@@ -71,3 +72,12 @@ def test_a_worker_can_stall_before_each_command(space):
 
     steps = run(space, before_command=stall)
     assert [step.transition.at_ms for step in steps if step.command] == [100, 5_200]
+
+
+def test_a_space_whose_worker_fails_to_start_leaves_the_main_one_usable(space):
+    def starts_too_late(me):
+        raise OutOfTime
+
+    with pytest.raises(OutOfTime):
+        StateSpace({"A": starts_too_late}, stores_of=space)
+    assert not space.reduced
