@@ -69,10 +69,9 @@ class DataAccess:
         before, after = transition.changes
         if transition.command is None or before == after:
             return
-        is_conditional = writes_if_absent(transition.command)
         for name in before.keys() | after.keys():
             old, new = before.get(name), after.get(name)
-            acquires = is_conditional and old is None
+            acquires = old is None and writes_if_absent(transition.command)
             values = tuple(key and frozen(key.value) for key in (old, new))
             sides = {name: old} if old else {}, {name: new} if new else {}
             self._changes[name, acquires, values] = sides

@@ -38,7 +38,7 @@ def places_of(action: Pending, stores: StoreStates) -> frozenset[str]:
 
 def times_in(reply: Reply) -> list[TimestampMatch]:
     """Find the times in a reply, except for dates such as 9999-12-31 that stand for "never"."""
-    found = find_timestamps(as_text(reply)) if isinstance(reply, bytes) else []
+    found = find_timestamps(as_text(reply)) if isinstance(reply, bytes) else ()
     return [match for match in found if match.ms < _CENTURY_MS]
 
 

@@ -4,6 +4,7 @@ import functools
 import time
 import types
 from collections import Counter
+from contextlib import closing
 
 import pytest
 
@@ -12,7 +13,10 @@ from locklab.engine.invariants.serial.comparison import references, states
 from locklab.engine.invariants.serial.comparison.records import Cell, Kind, Record
 from locklab.engine.invariants.serial.generated_ids import GeneratedIds, Position
 from locklab.engine.invariants.serial.outcome import endings
+from locklab.engine.invariants.serial.serializability import SerialExecutions
+from locklab.engine.model.timestamps import EPOCH_S, find_timestamps, starting_at
 from locklab.engine.model.verdict import Verdict
+from locklab.engine.search.state_space import StateSpace
 from locklab.stores import sqlite
 
 
@@ -41,7 +45,6 @@ def hits(monkeypatch):
 def shop(lab):
     lab.shared.db = sqlite(
         "CREATE TABLE orders (id INTEGER PRIMARY KEY, who TEXT, at INT)",
-        "CREATE TABLE log (message TEXT, n INT)",
     )
 
 
@@ -56,6 +59,21 @@ def order(me):
 def test_caches_agree_with_their_functions(hits):
     assert explore(order, setup=shop, check=serializable_outcome).verdict is Verdict.HOLDS
     assert {"_find_terms", "_find_marked", "_find_unix_times", "_compare_all"} <= set(+hits)
+
+
+def test_what_each_serial_run_does_is_counted_once(hits):
+    with closing(StateSpace(dict.fromkeys("AB", lambda me: me.redis.setnx("n", 1)))) as space:
+        baseline = endings.Baseline(SerialExecutions(space))
+        assert sorted(map(baseline.skips_work, baseline.runs["A"])) == [False, True]
+    assert hits["_count_work"]
+
+
+@pytest.mark.parametrize("padding", ["", " " * 5_000], ids=["cached", "too long to cache"])
+def test_a_known_timestamp_follows_the_start_time(padding):
+    for delay_s in (0, 5, 0):
+        with starting_at(EPOCH_S + delay_s):
+            [match] = find_timestamps(f"{EPOCH_S + 10}{padding}")
+            assert match.ms == (10 - delay_s) * 1_000
 
 
 def key(name, value):
