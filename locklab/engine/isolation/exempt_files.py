@@ -17,7 +17,7 @@ from locklab.engine.invariants.name_guesses import SESSION_FILE
 RUNTIME_FILE = re.compile(
     r"^/dev/shm/(sem\.)?faketime_|^/dev/shm/sem\.\w{6}$|/\.ZendSem\.|/hsperfdata_|\.php\.bin$"
     r"|/(__pycache__|go-build\d*|go/telemetry|node-compile-cache|bootsnap)(/|$)"
-    r"|/locklab-(loaded-files|stacks\.log)$"
+    r"|/locklab-(hashes|loaded-files|stacks\.log)$"
 )
 _LOG = re.compile(r"[./_-]log([.-][\d._-]+|\.txt)?$")
 _IN_LOG_FOLDER = re.compile(r"/logs?/[^/]+$")

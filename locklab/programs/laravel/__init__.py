@@ -4,9 +4,10 @@ project          finds the application, and reads its settings with `settings.ph
 connection       chooses its database connection from those settings
 login            logs a user in by ID with `login.php`
 application.php  creates the application for these two scripts, without starting it
-hooks            loads `packages.php` into the application, and with it the next three
+hooks            loads `packages.php` into the application, and with it the next four
 file_cache.php   gives it a private file cache
 mail.php         captures its emails
+hashing.php      memoizes its password hashes
 scheduler.php    logs how its scheduled tasks end
 task_log         reads that log
 scheduler        recognizes a worker that runs the scheduler

@@ -22,6 +22,7 @@ def hook_environment(folder: Path) -> dict[str, str]:
     return {
         "APP_PACKAGES_CACHE": str(manifest),
         "LABKIT_LARAVEL_HOOKS": str(_MANIFEST),
+        "LABKIT_HASH_CACHE": str(folder / "locklab-hashes"),
         "LABKIT_MAIL_LOG": str(folder / MAIL_LOG),
         "LABKIT_TASK_LOG": str(folder / TASK_LOG),
     }

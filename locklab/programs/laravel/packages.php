@@ -10,6 +10,7 @@ use Illuminate\Foundation\PackageManifest;
 return (static function ($app): array {
     require __DIR__ . '/file_cache.php';
     require __DIR__ . '/mail.php';
+    require_once __DIR__ . '/hashing.php';
     require __DIR__ . '/scheduler.php';
 
     // Commands such as optimize:clear must find the real file. Child processes still get this one,
