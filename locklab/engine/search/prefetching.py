@@ -1,20 +1,17 @@
 """Let a new process run ahead, so that a wide breadth-first search need not start it again.
 
 Only a limited number of processes can stay suspended. If a layer needs more, each is terminated
-just before its next step, which then costs a whole run. Running ahead only memoizes steps, so the
-search still visits the same states.
+just before its next step, which then costs a whole run. Running ahead only memoizes the steps of a
+schedule within the bounds, so the search still visits the same states.
 """
-
-from __future__ import annotations
 
 from collections.abc import Iterable
 
+from locklab.engine.model import schedule as moves
 from locklab.engine.model.external import external_programs
-from locklab.engine.search.polling import Position
-from locklab.engine.search.state_space import STORE_STATE, WORKERS, State, StateSpace
-
-#: A search with no more runs than this can keep all its processes suspended.
-_FEW_RUNS = 30
+from locklab.engine.model.schedule import Move
+from locklab.engine.search.solo import until_error
+from locklab.engine.search.state_space import PASS_TIME, State, StateSpace
 
 
 class Prefetcher:
@@ -23,26 +20,26 @@ class Prefetcher:
     def __init__(self, space: StateSpace) -> None:
         self._space = space
         self._programs = external_programs(space.reply_tree.workers.values())
-        self._threshold = self._starts() + _FEW_RUNS
+        self._known_starts = self._starts()
 
-    def after_expanding(self, state: State, successors: Iterable[State], steps_max: int) -> None:
-        """If that has started a process, run each worker that has moved until it waits or ends."""
-        if not self._programs or self._starts() <= self._threshold:
+    def after_expanding(self, edges: Iterable[tuple[Move, State]], steps_max: int) -> None:
+        """If a process has been started since the last call, complete a schedule for each edge."""
+        if not self._programs or self._starts() == self._known_starts:
             return
-        for after in successors:
-            for old, new in zip(state[WORKERS:], after[WORKERS:], strict=True):
-                if old != new:
-                    self._run_ahead(Position(after[STORE_STATE], new), steps_max)
-        self._threshold = self._starts()
+        for move, state in edges:
+            with until_error():  # A shorter schedule may fail before the search gets that far.
+                self._run_ahead(state, move, steps_max)
+        self._known_starts = self._starts()
 
-    def _run_ahead(self, position: Position, steps_max: int) -> None:
+    def _run_ahead(self, state: State, move: Move, steps_max: int) -> None:
+        """Go on without a preemption or a pause, beginning with the thread that made `move`."""
+        move = Move(moves.RUN, move.worker, move.thread)
         for _ in range(steps_max):
-            step = self._space.ordinary_step(*position)
-            if step is None:
-                self._space.idle.is_idle(position)  # The search asks this of a waiting worker.
-            if step is None or step.unblocked:
+            runnable = self._space.runnable(state)
+            move = move if move in runnable else next(iter(runnable), PASS_TIME)
+            if (after := self._space.after(state, move)) is None:
                 return
-            position = Position(step.store_state, step.local)
+            state = after
 
     def _starts(self) -> int:
         return sum(program.process_starts for program in self._programs)
