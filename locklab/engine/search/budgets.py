@@ -12,7 +12,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.lazy import InternTable, MemoTable
 from locklab.engine.model.schedule import Move
 
-_UNLIMITED = -1
+UNLIMITED = -1
 
 
 class Budgets:
@@ -37,7 +37,7 @@ class Budgets:
         self.after_free_step = MemoTable[int, int](
             lambda budget: self._ids[(*self._ids.value_of[budget][:-1], False)]
         )
-        self.start = self._ids[(*(limits.get(kind, _UNLIMITED) for kind in kinds), False)]
+        self.start = self._ids[(*(limits.get(kind, UNLIMITED) for kind in kinds), False)]
 
     def allow_pauses(self, count: int, long: bool) -> None:
         """Change the initial number of pauses, and whether they are long."""
@@ -49,7 +49,7 @@ class Budgets:
     def with_any_pauses(self, budget: int) -> int:
         """Return the same budget, but without a limit on pauses."""
         limits = list(self._ids.value_of[budget])
-        limits[self._kinds.index(moves.TIME)] = _UNLIMITED
+        limits[self._kinds.index(moves.TIME)] = UNLIMITED
         return self._ids[tuple(limits)]
 
     def allows_fault(self, budget: int) -> bool:
@@ -79,6 +79,6 @@ class Budgets:
         in_pause = self.long_pauses and move.kind == moves.TIME
         for index in (self._kinds.index(kind) for kind in move.budgets if kind in self._kinds):
             if remaining[index] != 0:
-                remaining[index] -= remaining[index] != _UNLIMITED
+                remaining[index] -= remaining[index] != UNLIMITED
                 return self._ids[(*remaining, in_pause)]
         return None

@@ -8,7 +8,8 @@ of B's sleeps, or try every place and length of a pause at every attempt.
 
 The *holder* runs first, and stalls at each place where another worker would have to retry. It
 resumes when the others have ended. In its first stall, it also resumes just in time for their last
-attempt, which finds whatever goes wrong only after a long wait.
+attempt, which finds whatever goes wrong only after a long wait. The probe in
+`soundness.long_pauses` adds the early attempts.
 
 A wait that outlasts `_SLEEPS_MAX` sleeps may still have a limit on the clock. With `Oversleeping`,
 the waiter skips the attempts of the first ten minutes instead.
@@ -20,6 +21,7 @@ fault, or a wait that begins only after another race.
 import functools
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
+from itertools import islice
 
 from locklab.engine.model import shapes
 from locklab.engine.model.schedule import Move, Schedule
@@ -54,6 +56,7 @@ def find_stalls(space: StateSpace, steps_max: int) -> Stalls:
     tree, footprints = space.reply_tree, Footprints(space)
     if not any(tree.wakes_at):
         return {}
+    runs = tree.runs
     run = functools.partial(run_alone, space, limit=steps_max, sleep=Sleep.UNTIL_EXPIRY)
 
     @functools.cache
@@ -78,6 +81,7 @@ def find_stalls(space: StateSpace, steps_max: int) -> Stalls:
                 continue
             if any(retries(other, following.before[STORE_STATE]) for other in others):
                 stalls.setdefault(holder, []).append(sent)
+    tree.runs = runs  # That is the main search's count.
     return stalls
 
 
@@ -138,6 +142,25 @@ class WholeWaits:
                     if schedule := self._resume(state, path, holder):
                         return schedule
         return None
+
+    def lasts_beyond(self, stalls: Stalls, steps: int) -> bool:
+        """Whether the wait in some holder's first stall makes a schedule longer than `steps`."""
+        waits = (self._first_wait(holder, places) for holder, places in stalls.items())
+        return any(len(path) > steps for wait in waits for _, path in wait)
+
+    def find_early_failure(self, stalls: Stalls, steps: int) -> Schedule | None:
+        """Like `find_failure`, but end each first stall at every attempt within `steps`."""
+        for holder, places in stalls.items():
+            for state, path in self._first_wait(holder, places):
+                if len(path) > steps:
+                    break
+                if schedule := self._resume(state, path, holder):
+                    return schedule
+        return None
+
+    def _first_wait(self, holder: str, places: list[int]) -> Iterator[tuple[State, _Path]]:
+        for stalled, start in islice(self._stall(holder, places), 1):
+            yield from self._wait(stalled, start, holder)
 
     def _stall(self, holder: str, places: list[int]) -> Iterator[tuple[State, _Path]]:
         """Run the holder, and yield the state before each command at which it stalls."""

@@ -1,9 +1,12 @@
 """Bugs that a cheaper search for longer pauses could miss."""
 
+from unittest.mock import Mock
+
 import pytest
 
-from locklab import correct_lock, explore
-from locklab.engine.model.verdict import Verdict
+from locklab import correct_lock, explore, serializable_outcome
+from locklab.engine.model.verdict import Reason, Verdict
+from locklab.engine.soundness import long_pauses
 
 pytestmark = pytest.mark.needs("php", "virtual-time")
 
@@ -59,3 +62,37 @@ def test_it_does_not_pass(php, name):
     )
     assert result.verdict is not Verdict.HOLDS
     assert result.counterexample or result.cause.schedule
+
+
+def holder_and_waiter(attempts, work):
+    """A holds a lock while it adds a point. B waits for that lock, and then does this work."""
+    return f"""
+        for ($try = 1; !$redis->set('k', 1, ['nx']); $try++) {{
+            if ($name === 'A' || $try === {attempts}) exit(1);
+            usleep(100_000);
+        }}
+        $name === 'A' ? $redis->incr('points') : {work};
+        $redis->del('k');"""
+
+
+@pytest.fixture
+def exhaustive_probe(monkeypatch):
+    monkeypatch.setattr(long_pauses, "search", search := Mock(wraps=long_pauses.search))
+    return search
+
+
+@pytest.mark.parametrize(("attempts", "is_replaced"), [(8, False), (35, True)])
+def test_only_a_probe_that_cannot_finish_is_replaced(php, exhaustive_probe, attempts, is_replaced):
+    work = "$redis->incrBy('points', $try === 5 ? 7 : 1)"
+    result = explore(php(holder_and_waiter(attempts, work)), check=serializable_outcome, first=True)
+    assert result.cause.reason is Reason.VIOLATED_WITH_LONGER_PAUSE
+    assert exhaustive_probe.called is not is_replaced
+
+
+def test_a_queue_worker_replaces_the_probe_and_the_report_says_so(php, exhaustive_probe):
+    code = """
+        if ($name === 'A') exit(0 * $redis->rPush('jobs', 1));
+        while (true) $redis->lPop('jobs') ? $redis->incr('points') : sleep(3);"""
+    result = explore(php(code), check=serializable_outcome)
+    assert result.verdict is Verdict.HOLDS and not exhaustive_probe.called
+    assert "Not tried: longer pauses" in str(result)
