@@ -15,11 +15,13 @@ import shlex
 import signal
 import time
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from functools import partial
+from itertools import groupby, pairwise
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from locklab.engine.model.commands import READ_STEP_DONE, Waiting
+from locklab.engine.model import shapes
+from locklab.engine.model.commands import READ_STEP_DONE, Command, Waiting
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.timestamps import starting_at
 from locklab.engine.model.trace import Trace
@@ -74,7 +76,10 @@ class LoggedException(NamedTuple):
 def capture(
     worker: ExternalWorker, name: str, trace: Trace, important: Sequence[int]
 ) -> Iterator[tuple[int, Stack]]:
-    """Yield step numbers and their stacks. An `important` step gets its own run if necessary."""
+    """Yield step numbers and their stacks. An `important` step gets its own run if necessary.
+
+    Identical retries share such a run, because a worker may fail to acquire a lock many times.
+    """
     path = find_path(worker.reply_trees(name), name, trace)
     if path is None or not path.steps:
         return
@@ -83,9 +88,21 @@ def capture(
         for node, stack in run.sample_each():
             missing.pop(path.steps[node], None)
             yield path.steps[node], stack
-    for number, node in missing.items() if run.hooks else ():
+    for _, retries in groupby(missing.values() if run.hooks else (), partial(_attempt, path)):
+        nodes = list(retries)
         with _instrumented(worker, name, trace, path) as run:
-            yield number, run.sample_and_halt(node, worker.sql_protocol)
+            stack = run.sample_and_halt(nodes[0], worker.sql_protocol)
+            yield from ((path.steps[node], stack) for node in nodes)
+
+
+def _attempt(path: RecordedPath, node: Node) -> object:
+    """Return a key that is equal for the same step in each round of a loop that sleeps."""
+    sent = []
+    for earlier in path.nodes[path.nodes.index(node) :: -1]:
+        if not (earlier.action and isinstance(earlier.action.pending, Command)):
+            return sent
+        sent.append(shapes.poll(earlier.action.pending))
+    return node
 
 
 def capture_exception(worker: ExternalWorker, name: str, trace: Trace) -> LoggedException | None:

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from locklab import replay
 from locklab.command.report.sources import select_frames
-from locklab.programs.call_stacks import Frame
+from locklab.programs.call_stacks import Frame, capture
 from tests.locklab.programs.test_page import typed  # noqa: F401 (a fixture)
 
 CONNECT = "<?php $r = new Redis(); $r->connect('127.0.0.1', (int) getenv('REDIS_PORT'));"
@@ -93,6 +94,21 @@ def test_blocked_and_failing_statements_have_lines(failure):
     steps = [data["steps"][number - 1] for number in data["conflicting_steps"]]
     assert data["anomaly"] == "deadlock"
     assert lines({"steps": steps}) == [(5, False), (5, False), (6, False), (6, False)]
+
+
+@pytest.mark.needs("php", "virtual-time")
+def test_identical_retries_of_a_failing_command_share_a_run(php):
+    attempt = "try { $redis->eval('return redis.error_reply(\"BUSY\")', []); } catch (Exception) {}"
+    worker = php(f"""{attempt}
+        for ($retry = 0; $retry < 3; $retry++) {{ sleep(1); {attempt} }}
+        {attempt}""")
+    trace = replay(worker, "A t A t A t A A", workers="A")
+    starts = worker.process_starts
+    stacks = dict(capture(worker, "A", trace, important=range(1, 9)))
+    assert {number: stack[0].line for number, stack in stacks.items()} == {
+        1: 5, 3: 6, 5: 6, 7: 6, 8: 7
+    }  # fmt: skip
+    assert worker.process_starts - starts == 4
 
 
 @pytest.mark.sample(1)
