@@ -7,6 +7,7 @@ import pytest
 
 from locklab import explore, serializable
 from locklab.engine.model.errors import NondeterminismError
+from locklab.engine.search.state_space import StateSpace
 from tests.locklab.programs.conftest import PRELUDE
 from tests.locklab.programs.test_page import typed  # noqa: F401 (a fixture)
 
@@ -48,3 +49,18 @@ def test_nondeterminism_after_the_last_random_looking_value_is_reported(php, tmp
     )
     with pytest.raises(NondeterminismError, match="after 1 reply it was about to do"):
         explore(worker, check=serializable, workers="A", pauses=0)
+
+
+def test_reseeded_workers_share_their_runs_until_the_search_ends(php):
+    worker = php("$redis->set('token', bin2hex(random_bytes(8)));")
+
+    def needs_run(program):
+        starts = worker.process_starts
+        StateSpace({"A": program}).close()
+        return worker.process_starts > starts
+
+    for _ in range(2):
+        with worker:
+            needs_run(worker)
+            assert needs_run(worker.reseeded())
+            assert not needs_run(worker.reseeded())
