@@ -147,11 +147,11 @@ class DataTracker:
             current = self.read()
         self._known = None  # in case this is interrupted
         present = dict(zip(current.layouts, current.tables, strict=True))
-        for layout in present.keys() - wanted.layouts:
-            self._session.run_sql(f"DROP TABLE {quoted(layout.name)}")
         counters, old_counters = dict(wanted.counters), dict(current.counters)
         # An INSERT advances the counter even if it is rolled back, which `current` may not show.
         old_counters |= self._read_counters([old for old in present if old.name in self._written])
+        for layout in present.keys() - wanted.layouts:
+            self._session.run_sql(f"DROP TABLE {quoted(layout.name)}")
         for layout, table in zip(wanted.layouts, wanted.tables, strict=True):
             name, writer = layout.name, TableWriter(self._session, layout)
             if resets_counter := layout not in present:

@@ -87,6 +87,12 @@ def test_a_write_is_seen_and_undone(workspace, sql):
     assert workspace.run_sql(EVERYTHING) == original
 
 
+def test_a_table_with_a_counter_is_restored_after_ddl(workspace):
+    run(workspace, "ALTER TABLE large DROP hits")
+    workspace.restore(workspace.initial)
+    assert workspace.read().fingerprint == workspace.initial.fingerprint
+
+
 def test_untouched_tables_are_neither_read_nor_written(workspace, monkeypatch):
     sent, run_sql = [], Backend.run_sql
     run(workspace, "UPDATE item SET stock = 4")
