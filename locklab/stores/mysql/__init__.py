@@ -37,6 +37,7 @@ For external programs, which connect through a proxy:
     metadata         answering requests that touch no table data
     session_state    LAST_INSERT_ID(), FOUND_ROWS() and ROW_COUNT()
     repeated_reads   recognizing a read whose reply is already known
+    repeated_writes  recognizing a write whose reply and effect are already known
     client_settings  the session settings attached to each statement
     dump             copying the user's database
     dump_code        copying its routines, views, triggers and events

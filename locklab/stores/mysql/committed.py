@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
@@ -42,6 +42,13 @@ class Committed:
     @cached_property
     def contents(self) -> Contents:
         return self.baseline.contents(self.tables)
+
+    def with_tables_of(self, other: Committed, names: Collection[str]) -> Committed:
+        """Take the rows and counters of the named tables from another state."""
+        taken = {table.name: table for table in other.tables if table.name in names}
+        tables = tuple(taken.get(table.name, table) for table in self.tables)
+        counters = dict(self.counters) | {name: n for name, n in other.counters if name in names}
+        return replace(self, tables=tables, counters=tuple(counters.items()))
 
     def with_skipped_ids(self, offsets: Iterator[int]) -> Committed:
         tiny = {

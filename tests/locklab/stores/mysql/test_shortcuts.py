@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from locklab.engine.model import resp
+from locklab.engine.model.commands import Waiting
 from locklab.engine.runtime.handles import create_store
 from locklab.stores import mysql
 from locklab.stores.mysql.backend import Backend
@@ -14,6 +15,7 @@ from locklab.stores.sql_commands import command
 pytestmark = [pytest.mark.needs("mariadb"), pytest.mark.usefixtures("every_statement_runs")]
 
 ADD, IDS = "INSERT INTO sale (n) VALUES (1)", "SELECT id FROM sale"
+NOTE, LINE = "INSERT INTO note (n) VALUES (1)", "INSERT INTO line VALUES (1)"
 
 
 @pytest.fixture
@@ -22,7 +24,8 @@ def store():
         f"CREATE TABLE {name} (id INT AUTO_INCREMENT PRIMARY KEY, n INT, KEY (n))"
         for name in ("sale", "note")
     )
-    store = create_store(mysql(*tables))
+    line = "CREATE TABLE line (sale INT, FOREIGN KEY (sale) REFERENCES sale (id) ON DELETE CASCADE)"
+    store = create_store(mysql(*tables, line, "CREATE VIEW sales AS SELECT id FROM sale"))
     yield store
     store.close()
 
@@ -34,13 +37,62 @@ def send(store, session, *statements, isolation="REPEATABLE READ"):
     for sql in statements:
         plain = command(sql, (), session, "db")
         reply = store.execute(replace(plain, argvs=((*plain.argvs[0], client.encoded),)), 0)
-    return resp.decode(reply)
+    return reply if isinstance(reply, Waiting) else resp.decode(reply)
 
 
 def test_a_read_is_not_repeated_after_a_write_to_another_table(store, monkeypatch):
-    send(store, "A1", IDS, ADD, IDS, "INSERT INTO note (n) VALUES (1)")
+    send(store, "A1", IDS, ADD, IDS, NOTE)
     monkeypatch.setattr(store, "_sync_server", lambda: pytest.fail("The server was used."))
     assert send(store, "B1", IDS) == [[1]]
+
+
+def test_a_write_is_not_repeated_while_a_transaction_uses_another_table(store, monkeypatch):
+    empty = store.snapshot()
+    send(store, "B1", ADD)
+    store.restore(empty)
+    send(store, "A1", NOTE, "BEGIN", NOTE)
+    with monkeypatch.context() as patch:
+        patch.setattr(store, "_sync_server", lambda: pytest.fail("The server was used."))
+        assert send(store, "B1", ADD) == 1
+    assert send(store, "B1", ADD, IDS) == [[1], [2]]
+    assert send(store, "A1", "SELECT id FROM note") == [[1], [2]]
+
+
+#: The statements of each session after `ADD`, and a write that B then makes. B has made the same
+#: write directly after `ADD`, too.
+BEFORE_A_WRITE = {
+    "other rows": ({"A1": ["UPDATE sale SET n = 2"]}, "DELETE FROM sale WHERE n = 1"),
+    "other counter": ({"A1": ["BEGIN", ADD, "ROLLBACK"]}, ADD),
+    "other columns": ({"A1": ["ALTER TABLE note MODIFY n INT CHECK (n > 1)"]}, NOTE),
+    "missing parent": ({"A1": ["DELETE FROM sale"]}, LINE),
+    "cascade": ({"A1": [LINE]}, "DELETE FROM sale"),
+    "locked parent": ({"A1": ["BEGIN", f"{IDS} FOR UPDATE"]}, LINE),
+    "locked by a child": ({"A1": ["BEGIN", LINE]}, "SELECT * FROM sale FOR UPDATE"),
+    "locked through a view": ({"A1": ["BEGIN", "SELECT * FROM sales FOR UPDATE"]}, LINE),
+    "own transaction": ({"B1": ["BEGIN"]}, ADD),
+    "read view": ({"A1": ["BEGIN", "SELECT * FROM note"]}, ADD),
+    "named lock": ({"A1": ["SELECT GET_LOCK('k', 1)"]}, ADD),
+    "own named lock": ({}, "SELECT GET_LOCK('k', 1) FROM sale"),
+    "waiter": ({"A1": ["BEGIN", f"{IDS} FOR UPDATE"], "C1": ["BEGIN", LINE]}, NOTE),
+}
+
+
+@pytest.mark.parametrize("name", BEFORE_A_WRITE)
+def test_a_remembered_write_leads_to_the_same_state_as_the_server(store, name):
+    sessions, write = BEFORE_A_WRITE[name]
+    send(store, "A1", ADD)
+    start = store.snapshot()
+    send(store, "B1", write)
+    store.restore(start)
+    for session, statements in sessions.items():
+        send(store, session, *statements)
+    before, results = store.snapshot(), []
+    for _ in range(2):
+        store.restore(before)
+        reply, after = send(store, "B1", write), store.snapshot()
+        results.append((repr(reply), after.fingerprint, after.committed.tables, after.sessions))
+        store._write_results.clear()
+    assert results[0] == results[1]
 
 
 def test_a_transaction_does_not_get_the_reply_of_another_session(store):
