@@ -80,6 +80,14 @@ def key(name, value):
     return Record(Kind.VALUE, "", name, (Cell("", value),), location=(name, ""))
 
 
+def test_equal_records_keep_their_own_locations():
+    rows = [Record(Kind.ROW, "db.log", "", (), location=(f"db.log {n}", "")) for n in (1, 2)]
+    with closing(StateSpace({"A": lambda me: None})) as space:
+        serial = SerialExecutions(space)
+        items = serial.comparison._items(rows, serial.start)
+    assert [item.record.location for item in items] == [row.location for row in rows]
+
+
 def test_known_references_follow_the_ids_of_later_serial_runs():
     ids, position = GeneratedIds(), Position("", "order:#", 0)
     ids.record(position, "1", generated=True)
