@@ -87,6 +87,8 @@ class Unreadable(NamedTuple):
 def _overwrites(step: Transition, received: Container[tuple[str, Label]]) -> Iterator[Overwrite]:
     """The labels say who wrote, because one step can also complete another's blocked statement."""
     before, after = step.changes
+    if not (before and after):  # Most steps replace nothing.
+        return
     for record, column, _ in writes_between(before, after):
         old, new = (values_in(side, record.location[0], column) for side in (before, after))
         for gone, stored in product(old - new, new - old):

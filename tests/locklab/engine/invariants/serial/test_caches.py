@@ -14,6 +14,7 @@ from locklab.engine.invariants.serial.comparison.records import Cell, Kind, Reco
 from locklab.engine.invariants.serial.generated_ids import GeneratedIds, Position
 from locklab.engine.invariants.serial.outcome import endings
 from locklab.engine.invariants.serial.serializability import SerialExecutions
+from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model.timestamps import EPOCH_S, find_timestamps, starting_at
 from locklab.engine.model.verdict import Verdict
 from locklab.engine.search.state_space import StateSpace
@@ -74,6 +75,19 @@ def test_a_known_timestamp_follows_the_start_time(padding):
         with starting_at(EPOCH_S + delay_s):
             [match] = find_timestamps(f"{EPOCH_S + 10}{padding}")
             assert match.ms == (10 - delay_s) * 1_000
+
+
+def test_each_new_command_is_searched_for_a_timestamp():
+    def stamp(me):
+        me.redis.set("seen", "never")
+        me.redis.set("seen", EPOCH_S)
+
+    evidence = Evidence({"A": stamp}, pauses=0)
+    with closing(StateSpace({"A": stamp}, monitors=[evidence])) as space:
+        [(_, state)] = space.successors(space.start)
+        assert not evidence.sent_timestamp
+        space.successors(state)
+        assert evidence.sent_timestamp
 
 
 def key(name, value):
