@@ -1,15 +1,16 @@
 """Without an exhaustive search, the context-bounded one must find every kind of long pause."""
 
 import contextlib
+from functools import partial
 
 import pytest
 
 from locklab.engine.model.commands import RAISED
-from locklab.engine.search.context_bounding import TWO_PREEMPTIONS, ContextBoundedSearch
+from locklab.engine.search.context_bounding import ONE_PAUSE, TWO_PREEMPTIONS, ContextBoundedSearch
 from locklab.engine.search.state_space import StateSpace
 
 
-def has_failure(workers, pauses_anywhere):
+def has_failure(workers, pauses_anywhere, rounds=TWO_PREEMPTIONS):
     with contextlib.closing(StateSpace(workers)) as space:
 
         def has_raised(state, _):
@@ -19,7 +20,7 @@ def has_failure(workers, pauses_anywhere):
         search = ContextBoundedSearch(
             space, has_raised, 1, 50, lasting=True, pauses_anywhere=pauses_anywhere
         )
-        list(search.steps(TWO_PREEMPTIONS))
+        list(search.steps(rounds))
         return search.schedule is not None
 
 
@@ -46,8 +47,9 @@ def runs_after_the_expiry(me):
     me.redis.eval(script, 0)
 
 
-def outlasts_the_marker(me):
-    me.redis.pipeline().set("lock", 1, ex=1).set("began", 1).execute()
+def outlasts_the_marker(me, has_lock=True):
+    first = me.redis.pipeline().set("began", 1)
+    (first.set("lock", 1, ex=1) if has_lock else first).execute()
     assert me.redis.exists("marker", "has run") != 1
 
 
@@ -57,12 +59,17 @@ def outlasts_the_marker(me):
         {"A": pauses_alone},
         {"A": starts_late_and_pauses, "B": starts_late_and_pauses},
         {"A": outlasts_the_marker, "B": runs_after_the_expiry},
+        {"A": partial(outlasts_the_marker, has_lock=False), "B": runs_after_the_expiry},
     ],
-    ids=["no switch", "a late start first", "the pause goes on"],
+    ids=["no switch", "a late start first", "the pause goes on", "the other has ended"],
 )
 def test_it_finds_what_the_usual_rounds_leave_to_the_exhaustive_search(workers):
     assert has_failure(workers, pauses_anywhere=True)
     assert not has_failure(workers, pauses_anywhere=False)
+
+
+def test_a_late_start_is_no_preemption():
+    assert has_failure(dict.fromkeys("AB", starts_late_and_pauses), True, ONE_PAUSE)
 
 
 def needs_two_pauses(me):

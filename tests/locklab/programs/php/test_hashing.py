@@ -13,7 +13,7 @@ pytestmark = pytest.mark.needs("php")
 
 PRELUDE = f"""namespace Illuminate\\Hashing;
 require '{laravel.__path__[0]}/hashing.php';
-set_error_handler(function ($level, $message) {{ throw new \\Error($message); }});
+error_reporting(E_ALL & ~E_DEPRECATED);
 function attempt($function, $arguments) {{
     try {{ return $function(...$arguments); }} catch (\\Error $e) {{ return $e->getMessage(); }}
 }}
@@ -48,7 +48,8 @@ def test_verifying_gives_the_same_results_in_every_run(evaluate):
 def test_hashing_keeps_the_cost_and_the_errors(evaluate):
     calls = """['a', '2y', ['cost' => 5]], ['a', '2y', ['cost' => '6']], ['a', '2y', ['cost' => 3]],
         ['a', '2y', ['cost' => 32]], ['a', 'md5', ['cost' => 5]], [[], '2y', ['cost' => 5]],
-        ["a\\0b", '2y', ['cost' => 5]], [7, '2y', ['cost' => 5]]"""
+        ["a\\0b", '2y', ['cost' => 5]], [7, '2y', ['cost' => 5]], [null, '2y', ['cost' => 5]],
+        ['a', 'argon2id', ['cost' => 5, 'time_cost' => 1, 'memory_cost' => 64]]"""
     ours, real = (
         [(text[:7], len(text)) if text.startswith("$") else text for text in results]
         for results in evaluate(both("password_hash", calls))
