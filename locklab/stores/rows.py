@@ -55,6 +55,11 @@ def remember_secrets(table: str, column: str, values: Iterable[Any]) -> None:
             remember(column, text)
 
 
+@functools.cache
+def has_secret_column(table: str, columns: tuple[str, ...]) -> bool:
+    return any(is_secret_column(table, column) for column in columns)
+
+
 @functools.lru_cache(maxsize=64)  # Most states share their tables, which can be large.
 def remember_secrets_of(table: Table) -> None:
     for position, column in enumerate(table.columns, 1):
