@@ -30,7 +30,7 @@ from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
 from locklab.programs.determinism.seeding import RandomSource
 from locklab.programs.isolation.shared_files import Run
-from locklab.programs.isolation.socket_table import CONNECTION_STATES, TCP_SYN_SENT, tcp_sockets
+from locklab.programs.isolation.socket_table import sending_sockets
 from locklab.programs.laravel.hooks import MAIL_LOG, TASK_LOG
 from locklab.programs.laravel.task_log import TaskLog
 from locklab.programs.markers import MARKER_PREFIX, may_be_event
@@ -89,7 +89,7 @@ class ProgramRun:
         self._task_log = TaskLog()
         self._error, self._unread_tail = "", list[str]()
         self._parsing_timed_out = self._terminated = False
-        self.unread_replies = 0
+        self.unread_replies = self._accept_count = 0
         process.begin_run(self.files, now_ms, randomness)
         self.pid, self.clock, self._pidfd = process.pid, process.clock, process.pidfd
 
@@ -144,6 +144,7 @@ class ProgramRun:
         while listeners := _readable(self.process.listeners):
             connection = listeners[0].accept()[0]
             self._connections.append(connection)
+            self._accept_count += 1
             if listeners[0] is self.process.sql_listener:
                 self.sql_connections.add(connection)
                 self._awaiting_greeting.append(connection)  # a MySQL server speaks first
@@ -188,11 +189,13 @@ class ProgramRun:
     def has_data_in_flight(self) -> bool:
         """Return whether TCP data or a connection is pending. Even loopback is not instant."""
         ports = self.process.tcp_ports
-        return any(
-            ports & {end.port, end.remote_port}
-            and (end.unacknowledged or end.state == TCP_SYN_SENT)
-            for end in tcp_sockets(socket.AF_INET, CONNECTION_STATES)
-        )
+        return any(ports & {end.port, end.remote_port} for end in sending_sockets())
+
+    def _is_sending(self) -> bool:
+        """Like `has_data_in_flight`, but only for what the program has sent to the proxies."""
+        if not self._connections and self._sandbox.connect_count == self._accept_count:
+            return False  # This spares the kernel a scan of all sockets.
+        return any(end.remote_port in self.process.proxy_ports for end in sending_sockets())
 
     def _wake_fds(self) -> list[int]:
         return []
@@ -328,7 +331,7 @@ class ProgramRun:
         comparable. Parsing stops at the time limit but does not raise, because error reports and
         cleanup call this method too.
         """
-        if self._terminated:
+        if self._terminated or not (self._partial_line or self._output.has_unread()):
             return
         is_running = self.is_running  # checked first: it may complete a line and exit while we read
         output = self._output.read()

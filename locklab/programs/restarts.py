@@ -33,10 +33,11 @@ def with_restarts[**P, R](attempt: Callable[P, R]) -> Callable[P, R]:
 
 @dataclass
 class RunHistory:
-    """What the runs of a program have shown, which later runs use to avoid a disturbance.
+    """What the runs of a program have shown, which later runs use to avoid a disturbance or a cost.
 
     Attributes:
         names_collide: whether a seeded run has generated the name of an existing file.
+        has_slept: whether any run has slept.
         http_timeouts: each HTTP session, with a pause that has made its client time out.
         absolute_sleeps_ms: the lengths of the absolute sleeps; see `Clock.age_ms`.
         periodic: the shapes of the commands that a server's timers send without any request.
@@ -45,6 +46,7 @@ class RunHistory:
     """
 
     names_collide: bool = False
+    has_slept: bool = False
     http_timeouts: set[tuple[str, int]] = field(default_factory=set)
     absolute_sleeps_ms: set[int] = field(default_factory=set)
     periodic: set[str] = field(default_factory=set)

@@ -7,6 +7,7 @@ ptrace_scope=1, the default on Ubuntu, lets only an ancestor trace a process.
 from __future__ import annotations
 
 import ctypes
+import functools
 import os
 import platform
 from concurrent.futures import ThreadPoolExecutor
@@ -55,7 +56,11 @@ def _trace(thread: int, return_address: int, result: int) -> None:
     _ptrace(PTRACE_DETACH, thread, 0, 0 if event else signal)  # pass on a signal that came first
 
 
+@functools.cache
+def _libc() -> ctypes.CDLL:
+    return ctypes.CDLL(None, use_errno=True)
+
+
 def _ptrace(request: int, thread: int, address: int = 0, data: int = 0) -> None:
-    libc = ctypes.CDLL(None, use_errno=True)
-    if libc.ptrace(request, thread, ctypes.c_void_p(address), ctypes.c_void_p(data)) < 0:
+    if _libc().ptrace(request, thread, ctypes.c_void_p(address), ctypes.c_void_p(data)) < 0:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))

@@ -41,6 +41,13 @@ def tcp_sockets(family: int, states: Collection[int]) -> list[TcpSocket]:
         return [each for each in _from_proc(family) if each.state in states]
 
 
+def sending_sockets() -> Iterator[TcpSocket]:
+    """Yield the IPv4 sockets that are connecting, or have sent unacknowledged data."""
+    for each in tcp_sockets(socket.AF_INET, CONNECTION_STATES):
+        if each.unacknowledged or each.state == TCP_SYN_SENT:
+            yield each
+
+
 def _from_sock_diag(family: int, states: Collection[int]) -> Iterator[TcpSocket]:
     query = _INET_DIAG_REQ_V2.pack(family, socket.IPPROTO_TCP, sum(1 << state for state in states))
     size = _NLMSGHDR.size + len(query)

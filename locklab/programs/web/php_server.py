@@ -124,7 +124,7 @@ class PhpServer(ServerProcess):
         return super().own_endpoints() if self._initial is None else self._endpoints
 
     def supervisors(self, endpoint: Endpoint) -> set[int]:
-        return set() if self._lone_thread else super().supervisors(endpoint)
+        return set() if self.is_alone else super().supervisors(endpoint)
 
     def stop_run(self) -> None:
         """From now on, refuse whatever the script tries, and tell it that a timeout is ours."""
@@ -140,11 +140,6 @@ class PhpServer(ServerProcess):
             for fd, target in opened
             if not target.startswith("socket:") and target != self._initial.descriptors["2"]
         )
-
-    @property
-    def is_alone(self) -> bool:
-        """Whether no inspection since its first request has found another thread or process."""
-        return self._lone_thread is not None
 
     def is_as_new(self) -> bool:
         """While it is idle, return whether its state in the kernel is the initial one."""

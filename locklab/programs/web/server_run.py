@@ -40,11 +40,13 @@ class ServerRun(ProgramRun):
 
     Attributes:
         exchange: the latest request, or None while the server is starting.
+        max_suspended: see `Controller`.
         sessions: this run's copies of the session files.
     """
 
     process: ServerProcess
     _output_name = SERVER_OUTPUT
+    max_suspended = 12  # servers are large, and more of them save hardly any starts
 
     def __init__(
         self, process: ServerProcess, now_ms: int = 0, randomness: RandomSource | None = None
@@ -153,9 +155,24 @@ class ServerRun(ProgramRun):
     def _own_pids(self) -> list[int]:
         return self.process.pids
 
+    def has_data_in_flight(self) -> bool:
+        """Ignore our own data if the server is a lone PHP process.
+
+        Lock Lab acts on such a server only when it sleeps or is idle, and a reply changes neither.
+        The kernel may delay that reply's acknowledgement by 40 ms, which each sleep would cost.
+        """
+        if self.process.app.is_php and self.process.is_alone:
+            return self._is_sending()
+        return super().has_data_in_flight()
+
+    @property
+    def awaits_response(self) -> bool:
+        """Whether the connection of the latest request is still open."""
+        return self.exchange is not None and not self.exchange.is_closed
+
     def _wake_fds(self) -> list[int]:
         """The response, and the end of its connection, need not be found by polling."""
-        return [self.exchange.fileno()] if self.exchange and not self.exchange.is_closed else []
+        return [self.exchange.fileno()] if self.exchange and self.awaits_response else []
 
     def _close_exchange(self) -> None:
         if self.exchange is not None:
