@@ -63,11 +63,13 @@ class ProgramRun:
         http_connections: the variable of the stub that accepted each HTTP connection.
         tail_lines: how many lines `last_lines` keeps.
         shares_process: whether its process may serve other runs before and after it.
+        nondeterminism_hint: advice to append if it differs from another run.
         unread_replies: how many replies it has left unread by closing a connection, in this step.
     """
 
     tail_lines = _TAIL_LINES
     shares_process = False
+    nondeterminism_hint = ""
     _output_name: str | None = None  # see `Email.file`
 
     def __init__(

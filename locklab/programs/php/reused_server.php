@@ -2,7 +2,10 @@
 // Prepares each request of a server that may serve several runs; see web/php_server.py.
 // The file LABKIT_RUN_FILE is created when a run begins, and removed when the run is over.
 (static function (string $runFile): void {
-    $needed = ['ini_set', 'filemtime', 'file_exists', 'connection_status', 'clearstatcache', 'get_loaded_extensions'];
+    $needed = [
+        'ini_set', 'filemtime', 'file_exists', 'connection_status', 'clearstatcache', 'setlocale',
+        'get_loaded_extensions', 'memory_reset_peak_usage',
+    ];
     if (PHP_VERSION_ID < 80200 || PHP_ZTS || array_filter($needed, 'function_exists') !== $needed
         || ini_get('open_basedir') || !in_array(ini_get('ffi.enable'), [false, '', '0', 'preload'], true)) {
         return; // Without the next line, the server is not used again.
@@ -22,8 +25,22 @@
     function_exists('readline_clear_history') && readline_clear_history();
     while (function_exists('openssl_error_string') && openssl_error_string() !== false) {
     }
+    $limit = ini_get('memory_limit');
+    @ini_set('memory_limit', '2M'); // This frees the chunks that memory_get_usage(true) would count.
+    ini_set('memory_limit', $limit);
+    memory_reset_peak_usage();
+    error_clear_last();
 
-    register_shutdown_function(static function () use ($runFile): void {
+    // ICU reads these once per process, when a script first needs its default locale or time zone.
+    $locale = static function (): array {
+        return [setlocale(LC_MESSAGES, '0'), array_map('getenv', ['LC_ALL', 'LC_MESSAGES', 'LANG', 'TZ'])];
+    };
+    $initialLocale = $locale();
+
+    register_shutdown_function(static function () use ($runFile, $locale, $initialLocale): void {
+        if (extension_loaded('intl') && $locale() !== $initialLocale) {
+            file_put_contents('php://stderr', "\nlabkit changed locale\n");
+        }
         if (connection_status() & CONNECTION_TIMEOUT && !file_exists($runFile)) {
             exit; // Lock Lab has aborted the request. This skips the application's shutdown functions.
         }

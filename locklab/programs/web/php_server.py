@@ -6,8 +6,9 @@ one, unless an extension or the kernel remembers something. It is therefore used
 
 * it is PHP 8.2 or later, not thread-safe, and has only extensions from `STATELESS_EXTENSIONS`;
 * it has the descriptors that it had before its first request, so no persistent connection;
-* its working directory, user, umask, priority, limits and signal mask are unchanged too;
-* it has not started a thread that is still there, or any process.
+* its working directory, user, umask, priority, limits and treatment of signals are unchanged too;
+* it has not started a thread that is still there, or any process;
+* OpenSSL has not seeded its generator, which it does once per process.
 
 OPcache keeps the compiled code in memory, and checks each file's modification time on every
 request, as it does for a new process. So an edit is seen at once, whoever makes it.
@@ -15,10 +16,12 @@ request, as it does for a new process. So an edit is seen at once, whoever makes
 Known gaps:
 
 * These outlive a request unnoticed: a persistent connection to an SQLite database in memory, the
-  paths and catalogues of gettext, and counters such as those of `getrusage()` and
-  `opcache_get_status()`.
-* OpenSSL seeds its generator only in the first run that uses it. Later runs skip that draw, so
-  their tokens of the same length differ, and are recognized by comparing runs.
+  paths and catalogues of gettext, `mb_regex_set_options()`, the last errors of posix and sockets,
+  the garbage collector's threshold, and counters such as those of `getrusage()`.
+* A script that changes its locale or TZ, and changes it back before it ends, may find ICU's
+  defaults from an earlier run. So may an evicted script that is the first to change them.
+* `memory_get_usage()` does not count code in shared memory, so it is lower than in a new process.
+* `uniqid()` remembers its last time, and may rarely wait one microsecond longer.
 * Runs in one server have the same process ID. Two runs that are compared to find such values never
   share a server.
 """
@@ -55,6 +58,10 @@ STATELESS_EXTENSIONS = frozenset(
 )
 _INHERITED_STATUS = re.compile(r"^(?:Umask|Uid|Gid|Groups|SigBlk|SigPnd|ShdPnd):.*", re.MULTILINE)
 _IGNORED_SIGNALS = re.compile(r"\nSigIgn:\t(\w+)")
+#: PHP handles these from its first request on, even if its parent ignored them: SIGHUP, SIGINT,
+#: SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM, SIGTERM and SIGPROF.
+_HANDLED_SIGNALS = sum(1 << number - 1 for number in (1, 2, 3, 10, 12, 14, 15, 27))
+_OPENSSL_SEED = 48, 0  # the size and flags of its call of getrandom(2)
 
 
 class _KernelState(NamedTuple):
@@ -62,19 +69,19 @@ class _KernelState(NamedTuple):
 
     descriptors: dict[str, str]
     attributes: tuple[object, ...]
-    ignored_signals: int
 
     @classmethod
     def of(cls, pid: int) -> _KernelState:
         status = clock.read_proc(f"{pid}/status")
+        (ignored_signals,) = _IGNORED_SIGNALS.findall(status)
         attributes = (
+            int(ignored_signals, 16) & ~_HANDLED_SIGNALS,
             _INHERITED_STATUS.findall(status),
             os.readlink(f"/proc/{pid}/cwd"),
             clock.read_proc(f"{pid}/limits"),
             os.getpriority(os.PRIO_PROCESS, pid),
         )
-        (ignored,) = _IGNORED_SIGNALS.findall(status)
-        return cls(_descriptors(pid), attributes, int(ignored, 16))
+        return cls(_descriptors(pid), attributes)
 
 
 class PhpServer(ServerProcess):
@@ -142,12 +149,10 @@ class PhpServer(ServerProcess):
         )
 
     def is_as_new(self) -> bool:
-        """While it is idle, return whether its state in the kernel is the initial one."""
-        assert self._initial is not None
-        state = _KernelState.of(self.pid)
-        # A request begins by handling some signals that PHP's parent may have ignored.
-        ignores_more = state.ignored_signals & ~self._initial.ignored_signals
-        return state[:2] == self._initial[:2] and not ignores_more
+        """While it is idle, return whether it is in the state that preceded its first request."""
+        draws = self._randomness.position() if self._randomness else self._startup_draws
+        has_seeded_openssl = draws[_OPENSSL_SEED] > self._startup_draws[_OPENSSL_SEED]
+        return not has_seeded_openssl and _KernelState.of(self.pid) == self._initial
 
     def _clean_up(self) -> None:
         self._run_file.unlink(missing_ok=True)

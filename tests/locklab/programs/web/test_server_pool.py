@@ -3,13 +3,16 @@
 import os
 import socket
 import time
+from unittest.mock import Mock
 
 import pytest
 
 from locklab import explore, request
 from locklab.engine.model.commands import Command, Ended, Waiting
 from locklab.engine.model.errors import NondeterminismError
+from locklab.programs import program_run
 from locklab.programs.determinism import clock
+from locklab.programs.restarts import Disturbed
 from locklab.programs.web import php_server, server_pool, threads
 from locklab.programs.web.lone_thread import LoneThread, NotAlone
 
@@ -77,10 +80,11 @@ def test_a_used_server_behaves_like_a_new_one(site):
             calls(), getenv('LEFT'), ini_get('precision'), umask(), date_default_timezone_get(),
             setlocale(LC_CTYPE, 0), textdomain(null), openssl_error_string(), pcntl_alarm(0),
             mt_rand(), bin2hex(random_bytes(16)), time(), error_get_last(),
+            memory_get_usage(true), memory_get_peak_usage(true),
         ]));
         putenv('LEFT=1'); ini_set('precision', 3); umask(0); date_default_timezone_set('Japan');
         setlocale(LC_CTYPE, 'C'); textdomain('shop'); openssl_pkey_get_public('x'); pcntl_alarm(99);
-        mt_srand(1); @trigger_error('last');"""
+        $rows = array_map(fn ($n) => [$n], range(1, 40000)); mt_srand(1); @trigger_error('last');"""
     )
     (first, expected), (second, actions) = site.run(), site.run()
     assert first.process is second.process
@@ -106,15 +110,34 @@ def test_each_run_has_its_own_start_time_and_each_worker_its_own_server(site):
         "pcntl_signal(SIGCHLD, SIG_IGN);",
         "posix_setrlimit(POSIX_RLIMIT_NOFILE, 99, 99);",
         "proc_nice(1);",
+        "pcntl_signal(SIGPIPE, fn () => null);",
+        "openssl_random_pseudo_bytes(16);",
+        "mkdir('ignored-' . getmypid());",
         "pcntl_sigprocmask(SIG_BLOCK, [SIGWINCH]);",
         "register_shutdown_function('chdir', '/');",
     ],
     ids=lambda code: code[:24],
 )
 def test_a_server_that_a_run_has_changed_is_killed(site, code):
-    site.serve(f"{code} {GET}")
+    site.serve(f"{code} {GET}", ignore_files=["*/ignored-*"])
     run, _ = site.run(steps=1 if "sleep" in code or "SIGCHLD" in code else None)
     assert run.process.exit_code is not None
+
+
+@pytest.mark.parametrize("steps", [None, 1], ids=["finished", "evicted"])
+def test_a_change_of_the_time_zone_ends_reuse(site, steps):
+    site.serve(f"putenv('TZ=Japan'); {GET}")
+    assert [site.run(steps)[0].shares_process for _ in range(2)] == [True, False]
+
+
+def test_a_run_that_may_have_found_an_earlier_default_time_zone_is_repeated(site):
+    code = "is_file('go') && putenv('TZ=Japan'); echo IntlTimeZone::createDefault()->getID();"
+    site.serve(GET + code)
+    site.run()
+    site.write("go", "")
+    with pytest.raises(Disturbed):
+        site.run()
+    assert site.bodies(1) == ["Japan"]
 
 
 def test_a_server_with_an_unknown_extension_is_not_reused(site, monkeypatch):
@@ -250,12 +273,13 @@ def test_an_edit_by_the_application_is_seen_by_the_same_run(site):
     assert site.bodies(2) == ["oldnew", "newnew"]
 
 
-def test_a_switched_symbolic_link_is_followed(site):
+@pytest.mark.parametrize("keyword", ["require", "require_once"])
+def test_a_switched_symbolic_link_is_followed(site, keyword):
     for release in "one", "two":
         (site.folder / release).mkdir()
         site.write(f"{release}/app.php", f"<?php echo '{release}';")
     (site.folder / "current").symlink_to("one")
-    site.serve(f"{GET} require __DIR__ . '/current/app.php';")
+    site.serve(f"{GET} {keyword} __DIR__ . '/current/app.php';")
     assert site.bodies(2) == ["one"] * 2
     (site.folder / "current").unlink()
     (site.folder / "current").symlink_to("two")
@@ -294,7 +318,36 @@ def test_a_counterexample_that_needs_a_used_server_is_not_reported(site):
         search(site, code, lambda lab: "it is 0" if lab.redis.get("n") == "0" else None)
 
 
+def test_a_difference_between_runs_names_the_way_to_turn_reuse_off(site):
+    code = """$hits = opcache_get_status(false)['opcache_statistics']['hits'];
+        $redis->get(str_repeat('key:', $hits + 1));"""
+    with pytest.raises(NondeterminismError, match="LABKIT_NO_REUSE=1"):
+        search(site, "$redis->incr('n');" + code, lambda _: None, workers="ABC")
+
+
+def test_more_runs_may_stay_suspended_after_many_evictions(site):
+    site.serve(GET)
+    limits = [site.run(steps=1)[0].max_suspended for _ in range(11)]
+    assert limits == [2] * 10 + [3]
+
+
 # -- inspection -----------------------------------------------------------------------------------
+
+
+def test_a_command_in_flight_is_looked_for_only_while_a_connection_may_be_open(site, monkeypatch):
+    site.serve(GET)
+    controller = site.worker._start("A", 0, 0)
+    controller.resume(None, 0)
+    run, port = controller.run, controller.run.process.redis_port
+    sending = [Mock(port=port, remote_port=1)]
+    monkeypatch.setattr(program_run, "sending_sockets", lambda: sending)
+    assert not run.has_data_in_flight()  # That is a reply.
+    sending.append(Mock(port=1, remote_port=port))
+    assert run.has_data_in_flight()
+    controller.resume(NIL, 0)
+    assert not run.has_data_in_flight()
+    run.process.sandbox.connect_count += 1
+    assert run.has_data_in_flight()
 
 
 @pytest.mark.parametrize("code", [GET, "sleep(5);"])
