@@ -9,8 +9,8 @@ import pytest
 
 from locklab import explore, request
 from locklab.engine.model.commands import Command, Ended, Waiting
-from locklab.engine.model.errors import NondeterminismError
-from locklab.programs import program_run
+from locklab.engine.model.errors import NondeterminismError, NotModelled
+from locklab.programs import capture, program_run
 from locklab.programs.determinism import clock
 from locklab.programs.restarts import Disturbed
 from locklab.programs.web import php_server, server_pool, threads
@@ -62,6 +62,7 @@ class Site:
 def site(tmp_path, monkeypatch, request):
     monkeypatch.setattr(server_pool, "_SINGLE_USE_RUNS", 0)
     monkeypatch.delenv(server_pool.NO_REUSE, raising=False)
+    monkeypatch.delenv("PHP_INI_SCAN_DIR")  # Other tests leave out extensions such as intl.
     monkeypatch.chdir(tmp_path)
     return Site(tmp_path, request.addfinalizer)
 
@@ -88,6 +89,7 @@ def test_a_used_server_behaves_like_a_new_one(site):
     )
     (first, expected), (second, actions) = site.run(), site.run()
     assert first.process is second.process
+    assert actions[-1].result.status == 200
     assert [each.signature for each in actions] == [each.signature for each in expected]
     assert [each.produced for each in actions] == [each.produced for each in expected]
     assert not any("extensions" in line for line in second.last_lines)
@@ -107,6 +109,7 @@ def test_each_run_has_its_own_start_time_and_each_worker_its_own_server(site):
         "file_put_contents('job-' . getmypid(), 'x');",
         "exec('true');",
         "exec('sleep 1000 >/dev/null 2>&1 &');",
+        "pcntl_fork() || sleep(1000);",
         "pcntl_signal(SIGCHLD, SIG_IGN);",
         "posix_setrlimit(POSIX_RLIMIT_NOFILE, 99, 99);",
         "proc_nice(1);",
@@ -120,7 +123,7 @@ def test_each_run_has_its_own_start_time_and_each_worker_its_own_server(site):
 )
 def test_a_server_that_a_run_has_changed_is_killed(site, code):
     site.serve(f"{code} {GET}", ignore_files=["*/ignored-*"])
-    run, _ = site.run(steps=1 if "sleep" in code or "SIGCHLD" in code else None)
+    run, _ = site.run(steps=1 if "sleep" in code else None)  # The child's sleep would be a step.
     assert run.process.exit_code is not None
 
 
@@ -138,6 +141,24 @@ def test_a_run_that_may_have_found_an_earlier_default_time_zone_is_repeated(site
     with pytest.raises(Disturbed):
         site.run()
     assert site.bodies(1) == ["Japan"]
+
+
+def test_the_server_of_a_rejected_run_is_killed(site):
+    site.write("precious", "data")
+    site.serve(f"{GET} unlink('precious');")
+    controller = site.worker._start("A", 0, 0)
+    controller.resume(None, 0)
+    with pytest.raises(NotModelled, match="precious"):
+        controller.resume(NIL, 0)
+    controller.wait_until_blocked()
+    controller.terminate()
+    assert controller.run.process.exit_code is not None
+
+
+def test_each_run_has_its_own_output_limit(site, monkeypatch):
+    monkeypatch.setattr(capture, "MAX_BYTES", 10_000)
+    site.serve(f"error_log(str_repeat('x', 6000)); {GET}")
+    assert site.reuses()
 
 
 def test_a_server_with_an_unknown_extension_is_not_reused(site, monkeypatch):
@@ -255,7 +276,9 @@ def test_a_timeout_of_the_script_itself_still_runs_its_shutdown_functions(site):
 
 def test_an_edit_from_outside_is_seen_by_the_next_run(site):
     site.write("view.tpl", "<?php echo 'old';")
-    site.serve(f"{GET} require 'view.tpl'; echo (int) opcache_is_script_cached('view.tpl');")
+    site.serve(
+        f"{GET} require $file = __DIR__ . '/view.tpl'; echo +opcache_is_script_cached($file);"
+    )
     assert site.bodies(2) == ["old1", "old1"]
     for text in "new", "now":  # within one second, and with the same length
         site.write("view.tpl", f"<?php echo '{text}';", age_s=0)
@@ -320,9 +343,9 @@ def test_a_counterexample_that_needs_a_used_server_is_not_reported(site):
 
 def test_a_difference_between_runs_names_the_way_to_turn_reuse_off(site):
     code = """$hits = opcache_get_status(false)['opcache_statistics']['hits'];
-        $redis->get(str_repeat('key:', $hits + 1));"""
+        $hits > 1 ? $redis->get('n') : $redis->del('m');"""
     with pytest.raises(NondeterminismError, match="LABKIT_NO_REUSE=1"):
-        search(site, "$redis->incr('n');" + code, lambda _: None, workers="ABC")
+        search(site, code + "$redis->incr('n');", lambda _: None, workers="ABC")
 
 
 def test_more_runs_may_stay_suspended_after_many_evictions(site):
