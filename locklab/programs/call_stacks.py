@@ -97,7 +97,7 @@ def capture(
 
 def _attempt(path: RecordedPath, node: Node) -> object:
     """Return a key that is equal for the same step in each round of a loop that sleeps."""
-    sent = []
+    sent: list[str] = []
     for earlier in path.nodes[path.nodes.index(node) :: -1]:
         if not (earlier.action and isinstance(earlier.action.pending, Command)):
             return sent
