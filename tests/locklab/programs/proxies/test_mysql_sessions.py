@@ -188,6 +188,7 @@ def test_uuids_are_distinct_and_reproducible(a, b):
 
 
 @pytest.mark.needs("mariadb")
+@pytest.mark.mariadb_only
 @pytest.mark.usefixtures("every_statement_runs")
 def test_idle_timeout_rolls_back_but_keeps_sequence_values():
     store = resource.mariadb(*SCHEMA, "CREATE SEQUENCE numbers").store()
