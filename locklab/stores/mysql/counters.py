@@ -29,9 +29,8 @@ def set_counter(session: Backend, layout: Layout, wanted: int) -> None:
     table, actual = quoted(layout.name), read_counter(session, layout)
     if actual < wanted and layout.engine == "InnoDB":
         insert = f"INSERT INTO {table} ({quoted(layout.auto_increment)}) VALUES ({wanted - 1})"
-        with contextlib.suppress(
-            QueryError
-        ):  # A constraint may reject the other columns' defaults.
+        # A constraint may reject the other columns' defaults.
+        with contextlib.suppress(QueryError):
             session.run_sql(f"BEGIN; {insert}")
         session.run_sql("ROLLBACK")
         actual = read_counter(session, layout)
