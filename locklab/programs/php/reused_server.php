@@ -1,9 +1,18 @@
 <?php
 // Prepares each request of a server that may serve several runs; see web/php_server.py.
 // The file LABKIT_RUN_FILE is created when a run begins, and removed when the run is over.
+
+// This is no closure, because that would shift the IDs of the application's objects.
+function locklab_end_aborted_request(string $runFile): void
+{
+    if (connection_status() & CONNECTION_TIMEOUT && !file_exists($runFile)) {
+        exit; // This skips the application's shutdown functions.
+    }
+}
+
 (static function (string $runFile): void {
     $needed = [
-        'ini_set', 'filemtime', 'file_exists', 'connection_status', 'clearstatcache', 'setlocale',
+        'ini_set', 'filemtime', 'file_exists', 'connection_status', 'clearstatcache',
         'get_loaded_extensions', 'memory_reset_peak_usage',
     ];
     if (PHP_VERSION_ID < 80200 || PHP_ZTS || array_filter($needed, 'function_exists') !== $needed
@@ -31,18 +40,5 @@
     memory_reset_peak_usage();
     error_clear_last();
 
-    // ICU reads these once per process, when a script first needs its default locale or time zone.
-    $locale = static function (): array {
-        return [setlocale(LC_MESSAGES, '0'), array_map('getenv', ['LC_ALL', 'LC_MESSAGES', 'LANG', 'TZ'])];
-    };
-    $initialLocale = $locale();
-
-    register_shutdown_function(static function () use ($runFile, $locale, $initialLocale): void {
-        if (extension_loaded('intl') && $locale() !== $initialLocale) {
-            file_put_contents('php://stderr', "\nlabkit changed locale\n");
-        }
-        if (connection_status() & CONNECTION_TIMEOUT && !file_exists($runFile)) {
-            exit; // Lock Lab has aborted the request. This skips the application's shutdown functions.
-        }
-    });
+    register_shutdown_function('locklab_end_aborted_request', $runFile);
 })(getenv('LABKIT_RUN_FILE'));

@@ -8,7 +8,8 @@ one, unless an extension or the kernel remembers something. It is therefore used
 * it has the descriptors that it had before its first request, so no persistent connection;
 * its working directory, user, umask, priority, limits and treatment of signals are unchanged too;
 * it has not started a thread that is still there, or any process;
-* OpenSSL has not seeded its generator, which it does once per process.
+* OpenSSL has not seeded its generator, which it does once per process;
+* the intl extension has not used ICU, which keeps its first default locale and time zone.
 
 OPcache keeps the compiled code in memory, and checks each file's modification time on every
 request, as it does for a new process. So an edit is seen at once, whoever makes it.
@@ -18,9 +19,8 @@ Known gaps:
 * These outlive a request unnoticed: a persistent connection to an SQLite database in memory, the
   paths and catalogues of gettext, `mb_regex_set_options()`, the last errors of posix and sockets,
   the garbage collector's threshold, and counters such as those of `getrusage()`.
-* A script that changes its locale or TZ, and changes it back before it ends, may find ICU's
-  defaults from an earlier run. So may an evicted script that is the first to change them.
 * `memory_get_usage()` does not count code in shared memory, so it is lower than in a new process.
+  The IDs of resources and the answers of OPcache's own functions can differ too.
 * `uniqid()` remembers its last time, and may rarely wait one microsecond longer.
 * Runs in one server have the same process ID. Two runs that are compared to find such values never
   share a server.
@@ -43,10 +43,12 @@ from locklab.programs.determinism.seeding import RandomSource
 from locklab.programs.isolation.shared_files import Run
 from locklab.programs.php.php_settings import IN_MEMORY_SETTINGS, with_opcache
 from locklab.programs.web.application import Application
+from locklab.programs.web.icu_state import IcuState
 from locklab.programs.web.server_process import ServerProcess
 
 #: The extensions that keep nothing between requests, other than connections, which have a
-#: descriptor, and System V objects, which the sandbox sees. FFI counts only while it is disabled.
+#: descriptor, and System V objects, which the sandbox sees. FFI counts only while it is disabled,
+#: and intl only while it is unused.
 STATELESS_EXTENSIONS = frozenset(
     """
     bcmath bz2 calendar cli_server core ctype curl date dom exif ffi fileinfo filter ftp gd gettext
@@ -101,6 +103,7 @@ class PhpServer(ServerProcess):
         self._run_file = self.socket_path.with_suffix(".run")
         self.is_stateless = False
         self._initial: _KernelState | None = None
+        self._icu: IcuState | None = None
         self._startup_draws = Counter[tuple[int, int]]()
 
     def _environment(self) -> dict[str, str]:
@@ -118,13 +121,14 @@ class PhpServer(ServerProcess):
             return
         super().note_idle()
         self._endpoints = self.own_endpoints()
-        self._initial = _KernelState.of(self.pid)
+        self._initial, self._icu = _KernelState.of(self.pid), IcuState(self.pid)
         if self._randomness is not None:
             self._startup_draws = self._randomness.position()
 
     def note_extensions(self, names: Iterable[str]) -> None:
-        known = (name.lower().removeprefix("zend ") in STATELESS_EXTENSIONS for name in names)
-        self.is_stateless = all(known)
+        assert self._icu is not None
+        known = STATELESS_EXTENSIONS if self._icu.is_visible else STATELESS_EXTENSIONS - {"intl"}
+        self.is_stateless = all(name.lower().removeprefix("zend ") in known for name in names)
 
     def own_endpoints(self) -> dict[Endpoint, set[int]]:
         """A run asks before its request, when the descriptors are known to be the initial ones."""
@@ -152,7 +156,10 @@ class PhpServer(ServerProcess):
         """While it is idle, return whether it is in the state that preceded its first request."""
         draws = self._randomness.position() if self._randomness else self._startup_draws
         has_seeded_openssl = draws[_OPENSSL_SEED] > self._startup_draws[_OPENSSL_SEED]
-        return not has_seeded_openssl and _KernelState.of(self.pid) == self._initial
+        assert self._icu is not None
+        if has_seeded_openssl or self._icu.has_changed():
+            return False
+        return _KernelState.of(self.pid) == self._initial
 
     def _clean_up(self) -> None:
         self._run_file.unlink(missing_ok=True)

@@ -41,13 +41,11 @@ class ServerRun(ProgramRun):
     Attributes:
         exchange: the latest request, or None while the server is starting.
         max_suspended: see `Controller`.
-        may_be_tainted: whether it has turned out that an earlier run may have affected this one.
         sessions: this run's copies of the session files.
     """
 
     process: ServerProcess
     _output_name = SERVER_OUTPUT
-    may_be_tainted = False
     max_suspended = 12  # servers are large, and more of them save hardly any starts
 
     def __init__(

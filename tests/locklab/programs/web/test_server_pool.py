@@ -1,6 +1,7 @@
 """A PHP server serves many runs, unless one of them may have left something in it."""
 
 import os
+import re
 import socket
 import time
 from unittest.mock import Mock
@@ -12,8 +13,7 @@ from locklab.engine.model.commands import Command, Ended, Waiting
 from locklab.engine.model.errors import NondeterminismError, NotModelled
 from locklab.programs import capture, program_run
 from locklab.programs.determinism import clock
-from locklab.programs.restarts import Disturbed
-from locklab.programs.web import php_server, server_pool, threads
+from locklab.programs.web import icu_state, php_server, server_pool, threads
 from locklab.programs.web.lone_thread import LoneThread, NotAlone
 
 pytestmark = [pytest.mark.needs("php", "virtual-time"), pytest.mark.slow]
@@ -128,19 +128,34 @@ def test_a_server_that_a_run_has_changed_is_killed(site, code):
 
 
 @pytest.mark.parametrize("steps", [None, 1], ids=["finished", "evicted"])
-def test_a_change_of_the_time_zone_ends_reuse(site, steps):
-    site.serve(f"putenv('TZ=Japan'); {GET}")
-    assert [site.run(steps)[0].shares_process for _ in range(2)] == [True, False]
-
-
-def test_a_run_that_may_have_found_an_earlier_default_time_zone_is_repeated(site):
-    code = "is_file('go') && putenv('TZ=Japan'); echo IntlTimeZone::createDefault()->getID();"
-    site.serve(GET + code)
-    site.run()
+@pytest.mark.parametrize(
+    ("variable", "value", "default"),
+    [
+        ("TZ", "Japan", "IntlTimeZone::createDefault()->getID()"),
+        ("LC_ALL", "de_DE", "Locale::getDefault()"),
+    ],
+)
+def test_no_run_finds_the_defaults_that_intl_took_in_an_earlier_one(
+    site, steps, variable, value, default
+):
+    change = f"is_file('go') && putenv('{variable}={value}');"
+    site.serve(f"{change} $default = {default}; putenv('{variable}'); {GET} echo $default;")
+    site.run(steps)
     site.write("go", "")
-    with pytest.raises(Disturbed):
-        site.run()
-    assert site.bodies(1) == ["Japan"]
+    assert site.bodies(1) == [value]
+
+
+def test_intl_prevents_reuse_only_if_its_use_cannot_be_seen(site, monkeypatch):
+    site.serve(f"{GET} echo extension_loaded('intl');")
+    assert site.bodies(1) == ["1"] and site.reuses()
+    monkeypatch.setattr(icu_state, "_STATIC_DATA", re.compile("no such library"))
+    assert site.run(name="B")[0].process.exit_code is not None
+
+
+def test_objects_have_the_same_ids_as_in_a_single_use_server(site, monkeypatch):
+    monkeypatch.setattr(server_pool, "_SINGLE_USE_RUNS", 1)
+    site.serve(f"{GET} echo spl_object_id(new stdClass());")
+    assert len(set(site.bodies(3))) == 1
 
 
 def test_the_server_of_a_rejected_run_is_killed(site):
