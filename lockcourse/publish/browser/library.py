@@ -29,11 +29,14 @@ _OMITTED = tuple(
     f"lockcourse/{name}/"
     for name in (
         "checklist",
+        "command",
         "publish/book",
+        "publish/browser/license_texts",
         "publish/browser/web",
         "publish/kit",
         "publish/site",
         "workbook/examples",
+        "workbook/jupyter",
         "workbook/notebooks",
     )
 )
