@@ -13,8 +13,6 @@ The benchmark counts the CPU time of Python, PHP and the private database server
 little effect. Each measurement runs in a new process. Requires Linux or macOS.
 """
 
-from __future__ import annotations
-
 import argparse
 import datetime
 import os

@@ -15,8 +15,6 @@ Each measurement runs in a new process, and the programs alternate, so none bene
 caches. Only the ratios are comparable between machines.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import math

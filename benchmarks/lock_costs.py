@@ -5,8 +5,6 @@
 Requires an idle Linux machine, and PHP with phpredis, Laravel and Symfony Lock on its include path.
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

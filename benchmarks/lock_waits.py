@@ -7,8 +7,6 @@ failing fast. The goal is at most three times the CPU time, which includes that 
 Requires Linux, and PHP with phpredis, Laravel and Symfony Lock on its include path.
 """
 
-from __future__ import annotations
-
 import argparse
 import resource
 import subprocess

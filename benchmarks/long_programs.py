@@ -6,8 +6,6 @@ Both must pass with the same number of schedules. The times include the workers 
 server. Run it on an idle machine. It needs PHP and MariaDB.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -7,8 +7,6 @@ idle Linux machine with the packages that docs/laravel.md lists. With a baseline
 runs on that checkout's checker, and the last column is the ratio of their CPU times.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import platform

@@ -1,7 +1,5 @@
 """A Matplotlib chart with a text equivalent."""
 
-from __future__ import annotations
-
 import io
 from typing import Any
 

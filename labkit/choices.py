@@ -11,8 +11,6 @@ Readers keep these files across upgrades. Like progress, they exist only among t
 A choice must never reach a widget's static fallback, which is saved in the notebook.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

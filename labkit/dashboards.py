@@ -1,7 +1,5 @@
 """Chapter 09b's dashboards, which show the metrics of each incident but not its cause."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

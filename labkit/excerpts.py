@@ -4,8 +4,6 @@ They leave out the steps and the warnings, so they are for teaching. To act on a
 the decision itself, or its `record()`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from lockcourse.checklist.decision import Decision

@@ -1,7 +1,5 @@
 """An exercise's hint and solution, in the language that the reader chose."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Collapsible notebook output, built on the HTML `details` element."""
 
-from __future__ import annotations
-
 from locklab.drawing.svg import escape
 
 

@@ -1,7 +1,5 @@
 """The code review quiz. Both rounds keep the first attempt, and the closing one explains them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The practice rounds of chapter 11, which explain each pull request as soon as it is answered."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

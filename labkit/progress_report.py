@@ -1,7 +1,5 @@
 """Show the reader what they have solved, and the line that they can send to their trainer."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from html import escape
 

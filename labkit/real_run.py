@@ -1,7 +1,5 @@
 """Run a cell's workers as real processes, or show a recording where Valkey is missing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

@@ -15,8 +15,6 @@ all three modes the label is that of a recording, which is what a saved notebook
 nbval runs these cells live on Linux and macOS, and still sees the same output on Windows.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import inspect

@@ -1,7 +1,5 @@
 """A widget with a static fallback for saved notebooks and viewers that have no kernel."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -4,8 +4,6 @@ A chapter names the damage that its text describes, but no step number. Each fun
 the steps that really do that damage, so after an edit the label moves or disappears.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """A table of results that a cell has computed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from html import escape

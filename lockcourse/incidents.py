@@ -5,8 +5,6 @@ incident begins halfway through. The reader's function records the lock's metric
 the purchases that queue for a worker, so the simulation counts those that are not yet served.
 """
 
-from __future__ import annotations
-
 import inspect
 import math
 import random

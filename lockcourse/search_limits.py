@@ -5,8 +5,6 @@ show the same result. Wall time is only a last resort, for a machine that is slo
 for code that computes for a long time between its commands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

@@ -11,8 +11,6 @@ Known gap: code that always deducts a wrong amount, or always charges the wrong 
 code with another price or customer.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

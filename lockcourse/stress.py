@@ -1,7 +1,5 @@
 """A conventional stress test in virtual time, to compare with the exhaustive search."""
 
-from __future__ import annotations
-
 import random
 
 from locklab.engine.invariants.checks import Check

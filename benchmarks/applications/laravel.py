@@ -7,8 +7,6 @@ repeated once with that option. Without a dump, the times include the migrations
 The jobs use the database queue.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

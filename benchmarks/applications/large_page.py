@@ -6,8 +6,6 @@ Every row has a form with the same CSRF token, and one line above the rows depen
 Ten times the rows should cost at most ten times the CPU time. Requires PHP with phpredis.
 """
 
-from __future__ import annotations
-
 import os
 
 import measure

@@ -6,8 +6,6 @@ The cost depends on how many statements can conflict, so the job runs with 2 and
 Queries on a table that no worker writes make up the rest. Requires PHP with PDO, and MariaDB.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 

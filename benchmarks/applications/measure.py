@@ -10,8 +10,6 @@ ratio: CPU divided by the CPU time of one worker process on a real server, witho
 memory: the peak of the summed proportional set size (PSS) of the same processes.
 """
 
-from __future__ import annotations
-
 import argparse
 import compileall
 import contextlib

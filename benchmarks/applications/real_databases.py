@@ -1,7 +1,5 @@
 """Private database servers for an application's installer and its plain runs."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -8,8 +8,6 @@ for races on Python objects. Lock Lab simulates its server. The output is the ta
 docs/benchmarks.md, with the median CPU time of three searches, or of one that reaches its limit.
 """
 
-from __future__ import annotations
-
 import statistics
 import sys
 from pathlib import Path

@@ -6,8 +6,6 @@ The bug is in the calling code, which omits the row lock that Oscar's own checko
 A second search checks the same code with that lock.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

@@ -8,8 +8,6 @@ checker's CPU time with that of the programs.
 Downloads and unpacks Debian's package. Requires apt, PHP with mysqli, and MariaDB.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 

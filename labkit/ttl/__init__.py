@@ -6,8 +6,6 @@
 The TTL limits how long other workers are blocked after a crash. No TTL prevents a stale write.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from locklab.engine.model.lazy import lazy

@@ -4,8 +4,6 @@
 form, with an error message, so that the reader can correct it.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import ipywidgets as widgets

@@ -1,7 +1,5 @@
 """A slider along the time axis of the durations' histogram, which shows what each TTL costs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import ipywidgets as widgets

@@ -3,8 +3,6 @@
 redis-py is a dependency of Lock Lab. The other libraries are skipped if they are not installed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import importlib

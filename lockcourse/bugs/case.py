@@ -1,7 +1,5 @@
 """`Case`, an entry in the bug catalogue: a buggy worker, its fix and the expected results."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Look up catalogue cases by name or bug class. Case modules are imported on demand."""
 
-from __future__ import annotations
-
 import difflib
 import importlib
 from collections.abc import Iterator

@@ -7,8 +7,6 @@ Time is in whole milliseconds, as in the checker. Commands take no time, workers
 retries use the backoff of `locklab.locks.retries.tries`.
 """
 
-from __future__ import annotations
-
 import math
 import random
 from collections import deque

@@ -1,7 +1,5 @@
 """Draw the result of `contend` as a chart of the worker pool."""
 
-from __future__ import annotations
-
 from lockcourse.bugs.contention import Contention
 from locklab.drawing.sheet import COLUMNS, Picture, Sheet
 from locklab.drawing.svg import number

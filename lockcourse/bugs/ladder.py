@@ -4,8 +4,6 @@ Those locks form a "ladder", in which each rung adds a safeguard to the previous
 `locklab.servers.verified_on(RUNGS)` replays the scenarios and compares the results with the model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

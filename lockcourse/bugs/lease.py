@@ -7,8 +7,6 @@ expires.
 The result is computed directly so that it can follow a slider. Tests compare it with the simulator.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any

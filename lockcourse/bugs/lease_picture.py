@@ -1,7 +1,5 @@
 """Draw the result of `lease_run` as a timeline with a linear time axis."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from lockcourse.bugs.lease import CriticalSection, Run

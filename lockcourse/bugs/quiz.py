@@ -1,7 +1,5 @@
 """The quiz as HTML, shared by its own page, the book's chapters and the notebook widget."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from itertools import groupby

@@ -1,7 +1,5 @@
 """Model-check the catalogue's cases, and record their counterexamples and counts in results.csv."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """A worker that uses redis-py's unmodified `Lock`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from lockcourse.bugs.workers import KEY, Worker

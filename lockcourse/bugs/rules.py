@@ -9,8 +9,6 @@ The lock is assumed to be the key "lock", with owner tokens of the form "<worker
 events that workers report, `number` is the fencing token.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from typing import Any

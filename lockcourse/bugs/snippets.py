@@ -5,8 +5,6 @@ Each round has three safe and three unsafe pull requests, so a fixed answer scor
 The tests run a model of each one through the checker to confirm its label.
 """
 
-from __future__ import annotations
-
 import difflib
 from dataclasses import dataclass, replace
 

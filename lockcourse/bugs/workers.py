@@ -3,8 +3,6 @@
 A worker is a function of `me`, the handle through which it reaches Redis and the other stores.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Draw a panel for each function, with a row for each request, on a common time axis."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import count, cycle

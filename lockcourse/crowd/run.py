@@ -4,8 +4,6 @@ This is one schedule, not a search. Commands take no time, and `me.work(2)` take
 however many requests are working. Each request runs exactly once.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections import defaultdict

@@ -5,8 +5,6 @@ This module only looks at the variables. It never copies or resets one, so a cou
 It misses the state inside objects that are written in C, other than the built-in containers.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import sys

@@ -4,8 +4,6 @@ A grader runs the learner's answer instead of comparing it with a stored solutio
 any fix that preserves the invariants in every schedule and still does the work.
 """
 
-from __future__ import annotations
-
 import importlib
 import importlib.util
 from pathlib import Path

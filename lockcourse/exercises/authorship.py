@@ -4,8 +4,6 @@ Run All grades every starter, and that must not count as an attempt. Nor does it
 reader's success if they grade a file in `php/solutions/`, or run a solved notebook from the kit.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import json

@@ -1,7 +1,5 @@
 """Grader for chapter 01: spend store credit safely in SQL."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 

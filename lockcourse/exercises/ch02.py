@@ -4,8 +4,6 @@ Workers A and B are requests for the same account. Worker J runs the first job i
 is a Redis list, so the job knows only what the request has dispatched.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import replace

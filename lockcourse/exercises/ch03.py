@@ -1,7 +1,5 @@
 """Grader for chapter 03, Lease expiry."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Grader for chapter 04, Fencing tokens."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 

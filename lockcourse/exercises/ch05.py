@@ -1,7 +1,5 @@
 """Graders for chapter 05: one exercise for each database pattern."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Graders for chapter 05b: write skew and deadlocks."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from lockcourse.exercises.marking import Mark

@@ -3,8 +3,6 @@
 Sending appends to a Redis list, so it is a step that the invariant and the timeline can see.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The grader for chapter 07, Timeouts and idempotency."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace

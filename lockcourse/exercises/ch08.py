@@ -4,8 +4,6 @@ It never uses SQLite, because SQLite serializes writers, which would make a plai
 transaction look safe.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from lockcourse.exercises.databases import resolve

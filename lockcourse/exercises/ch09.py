@@ -1,7 +1,5 @@
 """The grader for chapter 09, Testing: run the learner's test on mutants."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Any

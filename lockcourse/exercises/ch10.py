@@ -1,7 +1,5 @@
 """The graders for chapter 10b's pull request, and for the flash sale in chapter 11."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from typing import Any, Protocol

@@ -4,8 +4,6 @@ Such an error usually breaks an invariant too, above all if the answer ignores i
 advice would then mislead, so the feedback starts with the error.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import groupby

@@ -1,7 +1,5 @@
 """The databases on which an exercise can be graded, and hints about their dialects."""
 
-from __future__ import annotations
-
 import difflib
 import importlib.util
 import os

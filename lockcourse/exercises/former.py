@@ -1,7 +1,5 @@
 """The Python starters and hints of exercises that the notebooks no longer have."""
 
-from __future__ import annotations
-
 import tomllib
 from functools import cache
 from pathlib import Path

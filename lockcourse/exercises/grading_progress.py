@@ -1,7 +1,5 @@
 """Show one line of progress while a grader runs, however many searches it starts."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import time

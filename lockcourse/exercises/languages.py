@@ -1,7 +1,5 @@
 """Decide whether an exercise's cell grades its Python functions or the reader's PHP file."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Render the evidence below a mark's sentence: source lines and printed output."""
 
-from __future__ import annotations
-
 from locklab.drawing.svg import escape
 
 #: A listing of a whole file scrolls beyond this height, so that a mark fits on one screen.

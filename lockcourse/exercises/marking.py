@@ -1,7 +1,5 @@
 """Grade an answer by running it, and explain the result to the learner."""
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import re

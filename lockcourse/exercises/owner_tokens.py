@@ -3,8 +3,6 @@
 Samples give only an upper bound on randomness: a hash of a weak value looks like a strong token.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence

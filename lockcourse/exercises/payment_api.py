@@ -8,8 +8,6 @@ Each request is the step that a Python worker's `send` or `find` would be. A tim
 program as a connection that breaks without a response.
 """
 
-from __future__ import annotations
-
 import json
 from urllib.parse import parse_qsl, unquote, urlsplit
 

@@ -19,8 +19,6 @@ the worker. For several functions or a whole script, use `grade_php`.
 Never call a PHP worker from a Python function: the engine would not know that it is a program.
 """
 
-from __future__ import annotations
-
 import difflib
 import os
 import re

@@ -1,7 +1,5 @@
 """Explain a PHP answer's mark: its first error, its own source lines, and its output."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Iterable, Iterator, Sequence

@@ -3,8 +3,6 @@
 `php_hints/NAME.toml` belongs to the starter `php/NAME.php` and to `php/solutions/NAME.php`.
 """
 
-from __future__ import annotations
-
 import tomllib
 from dataclasses import dataclass
 from functools import cache

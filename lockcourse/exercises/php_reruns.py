@@ -1,7 +1,5 @@
 """Run a failed PHP answer again, to learn what the runs that decided the mark do not reveal."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

@@ -4,8 +4,6 @@ The driver reports how the code ended as JSON, in a "labkit: returned" marker. T
 returns or raises in the same way, so that invariants need not know the answer's language.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """What the graders of the queue jobs in chapters 06 and 07 have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 

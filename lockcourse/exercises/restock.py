@@ -1,7 +1,5 @@
 """The grader for chapter 06's former exercise, which readers' older copies still call."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial

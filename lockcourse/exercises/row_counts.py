@@ -4,8 +4,6 @@ When an UPDATE writes the values that a row already has, PostgreSQL counts the r
 matched. MySQL and MariaDB do not, because it did not change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Call a learner's function that is not a simulated worker, and so has no scheduler to stop it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from lockcourse.exercises import source_lines

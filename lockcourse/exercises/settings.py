@@ -1,7 +1,5 @@
 """The reader's choice of language and database, saved beside their notebooks."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

@@ -4,8 +4,6 @@ At MySQL's default level, REPEATABLE READ, the second read reuses the first one'
 misses the commit of the lock's previous holder.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Quote lines of an answer, and find the Python lines that raised an exception or ran a step."""
 
-from __future__ import annotations
-
 import linecache
 import textwrap
 import traceback

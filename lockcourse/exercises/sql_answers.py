@@ -1,7 +1,5 @@
 """Grade a function that uses SQL, in either language, and explain the database's part in it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

@@ -3,8 +3,6 @@
 The review reads the engine's commands, so it is the same for answers in Python and in PHP.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """What every grader does around grading: select the answer, name it, and record the progress."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 import sys

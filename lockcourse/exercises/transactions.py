@@ -4,8 +4,6 @@ An answer is correct if every schedule gives the same return values and data as 
 model's calls one after the other. A call that crashes must take effect completely or not at all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import permutations

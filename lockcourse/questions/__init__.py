@@ -4,8 +4,6 @@ A notebook names a question by its key, as in `predict("01-crash")`, so that the
 the answer away. The key starts with the chapter's number.
 """
 
-from __future__ import annotations
-
 import importlib
 import importlib.util
 import re

@@ -1,7 +1,5 @@
 """Predictions for chapter 02."""
 
-from __future__ import annotations
-
 from lockcourse import shop
 from lockcourse.questions import Choice, Question
 from locklab.engine.replay import replay

@@ -1,7 +1,5 @@
 """Predictions for chapter 04, Fencing tokens."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from lockcourse.questions import Choice, Question

@@ -1,7 +1,5 @@
 """Predictions for chapter 06, Contention."""
 
-from __future__ import annotations
-
 from lockcourse.bugs.contention import Contention, contend
 from lockcourse.questions import Choice, Question
 

@@ -1,7 +1,5 @@
 """Predictions for chapter 06b, When a lock is right."""
 
-from __future__ import annotations
-
 from lockcourse.crowd.run import Status, send_requests
 from lockcourse.questions import Choice, Question
 from locklab.engine.runtime.handles import Me

@@ -1,7 +1,5 @@
 """Predictions for chapter 07, Timeouts and idempotency."""
 
-from __future__ import annotations
-
 from redis import RedisError
 
 from lockcourse.questions import Choice, Question

@@ -1,7 +1,5 @@
 """Predictions for chapters 09 and 09b, Testing and Monitoring."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from redis.exceptions import LockNotOwnedError

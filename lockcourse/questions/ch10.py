@@ -1,7 +1,5 @@
 """Predictions for chapter 10."""
 
-from __future__ import annotations
-
 from lockcourse.questions import Choice, Question
 from locklab.engine.replay import replay
 from locklab.engine.runtime.handles import Lab, Me

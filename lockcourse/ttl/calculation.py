@@ -9,8 +9,6 @@ instead. The estimates assume independent, typical runs.
 The checklist in `lockcourse.checklist` shares the `ttl` formula and `CLOCK_ERROR`.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping

@@ -5,8 +5,6 @@ Quantiles use order statistics, and proportions use the Clopper-Pearson method. 
 they remain valid for small samples.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The input and the result of the TTL chooser, independent of any widget."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Any
 

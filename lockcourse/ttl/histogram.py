@@ -4,8 +4,6 @@ Both axes are logarithmic, because the rare slow runs decide the TTL. The time a
 that the slider offers, so that the slider's handle sits below the TTL's line.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The TTLs that a slider under the histogram offers, and what each of them costs."""
 
-from __future__ import annotations
-
 from lockcourse.ttl.calculation import Row, TtlChoice, ttl
 from lockcourse.ttl.histogram import Histogram, format_time, recommendation
 from locklab.locks import SHORTEST_TTL_MS

@@ -4,8 +4,6 @@ The sources are SQL files, folders of migrations, or the URL of a database to co
 ever use a copy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

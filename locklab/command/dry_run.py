@@ -4,8 +4,6 @@ A dry run checks no invariant, so it never exits with 0 or 1. A CI job in which 
 by mistake then fails, instead of passing without a search.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The stubs of `locklab explore --http VARIABLE=FILE`."""
 
-from __future__ import annotations
-
 import contextlib
 import mimetypes
 import re

@@ -4,8 +4,6 @@ This assumes that Lock Lab is an installed distribution, and reuses the source i
 from.
 """
 
-from __future__ import annotations
-
 import importlib.metadata
 import importlib.util
 import json

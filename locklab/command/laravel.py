@@ -1,7 +1,5 @@
 """The options that a request needs in a Laravel application, and the logins of --as."""
 
-from __future__ import annotations
-
 import os
 import re
 from dataclasses import replace

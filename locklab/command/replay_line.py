@@ -3,8 +3,6 @@
 The line reads each secret from a variable, and the shell refuses to run it if that is unset.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

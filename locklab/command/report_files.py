@@ -4,8 +4,6 @@ A report ends with a stamp: a comment that holds a checksum of everything before
 would also match a report that the user has edited, or has pasted into their notes.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import hashlib

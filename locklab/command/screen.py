@@ -1,7 +1,5 @@
 """Detect whether a graphical browser can be opened, using only the standard library."""
 
-from __future__ import annotations
-
 import os
 import sys
 

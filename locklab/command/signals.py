@@ -7,8 +7,6 @@ Most code polls the time limit. Two fallbacks cover any phase that does not:
    `exit_if_unresponsive` lets the kernel end the process then.
 """
 
-from __future__ import annotations
-
 import contextlib
 import faulthandler
 import os

@@ -1,7 +1,5 @@
 """Write to standard output and standard error when their reader may be gone, as with `| head`."""
 
-from __future__ import annotations
-
 import errno
 import os
 from typing import TextIO

@@ -4,8 +4,6 @@ A lost update often stores the value that the row already has, which a compariso
 before and after cannot reveal. Only constants assigned to a row selected by its key are recognized.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Put replies into words."""
 
-from __future__ import annotations
-
 from locklab.drawing.statements import access_of, returned_rows
 from locklab.engine.model import resp
 from locklab.engine.model.commands import WRITE_STEP, Command

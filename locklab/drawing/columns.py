@@ -1,7 +1,5 @@
 """Fit the columns of a timeline to their text. timeline.js has a port of this module."""
 
-from __future__ import annotations
-
 import re
 
 from locklab.drawing.svg import wrap

@@ -9,8 +9,6 @@ In a finished trace without a violation, the first of the `_stopped_steps` is ma
 timeline.js has a port of `find_damage`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Put a timeline into the HTML of a report, such as a failed search or a grader's mark."""
 
-from __future__ import annotations
-
 import re
 from itertools import pairwise
 

@@ -4,8 +4,6 @@ A command with no plain form keeps its own text. The website receives finished l
 timeline.js has a port only of `shorten_tokens`.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -6,8 +6,6 @@ Shared locks, gap locks and locks taken after a savepoint are drawn only once a 
 them. timeline.js has a port of `RowLocks`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Importing this module registers the three formats with `Trace.save`.
 """
 
-from __future__ import annotations
-
 import re
 from string import Template
 

@@ -1,7 +1,5 @@
 """Render a trace as a Mermaid sequence diagram, which GitHub and GitLab display inline."""
 
-from __future__ import annotations
-
 import re
 
 from locklab.engine.model import schedule as moves

@@ -6,8 +6,6 @@ becomes "writes", "credit = 70", "if fence = 1". The primary key only selects th
 named ("in customers 1") unless it is the table's only one. No other condition is ever left out.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

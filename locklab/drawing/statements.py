@@ -3,8 +3,6 @@
 A row is recognized only if the statement selects it by its primary key or returns that key.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 

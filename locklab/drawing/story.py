@@ -5,8 +5,6 @@ worker's steps), writes, and spans (intervals such as a lease). Positions are st
 at 1. timeline.js has a port of `Story`, which must give the same results.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -14,8 +14,6 @@ bar     text inside a lock's bar plain        other text without a halo
 damage  the label of the step that does the damage; frame is the box around that step
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 from locklab.drawing.vocabulary import COLOURS, THEMES

@@ -4,8 +4,6 @@ Each step is as wide as its text needs, and the clock is shown where it advances
 in `vocabulary.LEGEND`. `timeline.js` must produce the same SVG, character for character.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 Every upper-case name is also exported as JSON to `timeline.js`, so values must be plain data.
 """
 
-from __future__ import annotations
-
 # -- dimensions, in SVG units ---------------------------------------------------------------------
 
 LABEL_WIDTH = 80  # width of the lane labels on the left

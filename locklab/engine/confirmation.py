@@ -4,8 +4,6 @@ The search memoizes what workers do, which is valid only if they are determinist
 trace with that of a fresh run catches nondeterminism before it is reported as a race condition.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from locklab.engine.invariants.checks import is_built_in

@@ -4,8 +4,6 @@ The trace repeats steps that the search has memoized, so it usually costs no run
 no influence on the verdict, and a doubt whose schedule cannot be found stays without one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ gets a state space of its own, because an error in one must not hide the obstacl
 spaces share their stores, so the initial data is loaded only once.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import closing

@@ -6,8 +6,6 @@ once and overwrites the status line. A log gets each header with one status line
 line every half minute.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 import os

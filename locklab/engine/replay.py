@@ -5,8 +5,6 @@ the current state). `simulate` lets a strategy function choose each step. Both u
 space as `explore`, so every counterexample can be replayed.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ The status is a symbol and a word as well as a color, so it survives where style
 Text inherits its color and the background is translucent, which suits light and dark themes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from html import escape
 from typing import NamedTuple

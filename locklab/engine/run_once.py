@@ -5,8 +5,6 @@ to look at steps that are not taken, and after a global variable has changed. Th
 of that, so its workers need not be deterministic, and its traces cannot always be replayed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 from _thread import LockType

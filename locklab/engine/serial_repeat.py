@@ -4,8 +4,6 @@ The shortest counterexample to `one_effect_per_key` stops the first worker right
 That looks like a race, and invites a lock, even if a second run would repeat the effect anyway.
 """
 
-from __future__ import annotations
-
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.errors import LabkitError

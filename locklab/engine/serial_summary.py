@@ -8,8 +8,6 @@ A check that compares with serial runs passes if those runs are wrong too, or do
 The checker cannot know that this voucher is for a single use, but its author sees that at once.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from collections import Counter

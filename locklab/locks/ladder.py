@@ -11,8 +11,6 @@ An owner token is a unique value that identifies one acquisition attempt. A fenc
 number that increases with every acquisition, which lets the resource recognize stale writes.
 """
 
-from __future__ import annotations
-
 import secrets
 import time
 from collections.abc import Callable

@@ -12,8 +12,6 @@ How to interpret the metrics:
 * Rejected writes: the resource stopped a stale holder. Find out what paused the holder.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable
 from typing import Any

@@ -5,8 +5,6 @@ deduplicates work. A later caller still runs after the first one has finished, s
 idempotent.
 """
 
-from __future__ import annotations
-
 import math
 import random
 import time

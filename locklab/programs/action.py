@@ -1,7 +1,5 @@
 """What a program does in one step, in a form that can be compared between runs."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Any
 

@@ -5,8 +5,6 @@ The runs of the search itself are never instrumented. While a command awaits its
 is triggered with SIGURG, which applications rarely use and all other processes ignore.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -3,8 +3,6 @@
 They only show whether a refused program claimed to succeed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from locklab.engine.invariants.serial.outcome.conflicts import is_refusal

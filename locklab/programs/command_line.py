@@ -3,8 +3,6 @@
 The command is executed directly, not by a shell, so only quoting and `~` are interpreted.
 """
 
-from __future__ import annotations
-
 import codecs
 import os
 import re

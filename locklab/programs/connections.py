@@ -5,8 +5,6 @@ until they are idle or have a command of their own, so a handshake cannot hide t
 overlap. `parallel_reads` decides what an overlap means for the verdict.
 """
 
-from __future__ import annotations
-
 import math
 import socket
 import time

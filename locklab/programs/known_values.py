@@ -13,8 +13,6 @@ step notices and maps it, so a mistake cannot hide a violation. The last rule af
 digits below a millisecond.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterable, Iterator
 

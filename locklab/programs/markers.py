@@ -3,8 +3,6 @@
 A program must flush each marker before its next command, or the event is assigned to a later step.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Any

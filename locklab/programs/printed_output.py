@@ -9,8 +9,6 @@ Known gaps:
   "logged in".
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys

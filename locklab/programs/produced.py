@@ -1,7 +1,5 @@
 """Describe the emails, files and text that a program produces in one step, as notes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ to 2,000 characters each. A longer printed email is noticed only if a recipient 
 twice.
 """
 
-from __future__ import annotations
-
 import functools
 import math
 import re

@@ -1,7 +1,5 @@
 """Find the path through a program's reply trees that one worker took in a trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

@@ -7,8 +7,6 @@ If nothing changes, that run can continue to the end and serve as the check for 
 that would have done so is then free to explore another branch.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Parse the order in which workers start, such as "B=A:PROVIDER_URL" or "B=A:note sent"."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Sequence
 

@@ -4,8 +4,6 @@ Every schedule really runs when the table is built. A mismatch raises an error, 
 only successes and unsupported commands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass

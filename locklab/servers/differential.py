@@ -15,8 +15,6 @@ Streams follow virtual time too: XADD is sent with the ID that the model generat
 the idle time of each pending entry before every command.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

@@ -5,8 +5,6 @@ at a closed port. Pausing the replica with SIGSTOP would lose nothing, because t
 in its socket buffer and be applied when it resumed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 from collections.abc import Callable, Iterator

@@ -5,8 +5,6 @@ directory, or on a loopback port if a Unix socket cannot be used. The user's own
 flushed, so the selected database must be empty.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import functools

@@ -8,8 +8,6 @@ A real Redis server can follow only one schedule from start to end. It cannot be
 which needs to snapshot and restore its stores.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

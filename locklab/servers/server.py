@@ -4,8 +4,6 @@ Replies stay as bytes so that they can be compared exactly with the simulation's
 would not distinguish the status OK from the string "OK". Every read times out after TIMEOUT_S.
 """
 
-from __future__ import annotations
-
 import functools
 import time
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """What a statement reads, writes and locks. All names are unqualified and in lower case."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ The analysis does not know the schema, so a view counts as a table. It errs towa
 dependencies and fewer known conditions.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Detect the database server that SQL files were written for."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from locklab.sql.statement import outline

@@ -1,7 +1,5 @@
 """Find the lengths of time that a statement mentions, as candidates for its deadlines."""
 
-from __future__ import annotations
-
 import re
 
 _DAY_S = 86_400

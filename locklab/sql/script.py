@@ -1,7 +1,5 @@
 """Split a file of SQL into statements."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterator

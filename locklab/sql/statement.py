@@ -4,8 +4,6 @@ Queries and writes are analysed through a syntax tree (`Statement.access`). Util
 such as SET and SAVEPOINT, have no useful tree in sqlglot and are recognised by their tokens.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache

@@ -5,8 +5,6 @@ with a string that holds its token index, and syntax that sqlglot rejects or mis
 with syntax that accesses the same rows.
 """
 
-from __future__ import annotations
-
 import logging
 
 import sqlglot

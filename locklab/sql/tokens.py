@@ -4,8 +4,6 @@ sqlglot's tokenizer is not used for this, because it discards MySQL's executable
 an error on malformed text and is too slow for dumps.
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 import re

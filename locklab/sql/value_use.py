@@ -12,8 +12,6 @@ syntax that is missing here can make a search slower, but cannot hide a comparis
 (True, False)
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Set

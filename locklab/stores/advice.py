@@ -3,8 +3,6 @@
 External programs never get this advice, because it names the members of `me`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from locklab.sql import MYSQL, SQLITE, Statement, outline

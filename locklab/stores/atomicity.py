@@ -7,8 +7,6 @@ Otherwise the checker splits it in two, so that other workers can commit in betw
 applies the same test.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 
 from locklab.sql import Statement

@@ -3,8 +3,6 @@
 A database is only read. It must be small, and local unless `--sql-host` names its host.
 """
 
-from __future__ import annotations
-
 from locklab.engine.model.errors import LabkitError
 
 #: The rows of a database that is copied from a URL. Files are limited only by their size.

@@ -10,8 +10,6 @@ These schedule steps inject faults:
 * `-` delays the reply. If time passes (`t`) before it arrives, the caller times out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, NamedTuple

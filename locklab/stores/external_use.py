@@ -4,8 +4,6 @@ They get the time zone of the user's MySQL server, whereas Python workers get UT
 must use the same zone, so it has to be chosen before any worker connects.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

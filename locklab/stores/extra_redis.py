@@ -4,8 +4,6 @@ Each is a separate store. Lost replies (`?`) and requests (`~`) can be injected 
 server faults (schedule steps `f`, `e`, `d` and `u`) affect only the main server, `me.redis`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ Each method runs one statement, so the check and the write are atomic. The store
 starts at 0.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Literal
 

@@ -6,8 +6,6 @@ workers' other requests, just as a stub of its own would be. The doubt remains f
 matches no route, and for a read of the very path that a worker has changed.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from typing import NamedTuple

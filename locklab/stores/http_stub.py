@@ -4,8 +4,6 @@ A request with an unsafe method is a side effect. Requests with the same idempot
 and reusing a key for a different request is answered with status 422.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Messages on standard error while SQL files are read and loaded."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Iterable, Iterator

@@ -5,8 +5,6 @@ statements are replayed in the same order on the same number of connections. Tha
 that failed or were rolled back, because they consume generated IDs.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 from collections.abc import Callable

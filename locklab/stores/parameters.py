@@ -5,8 +5,6 @@ drivers are rewritten to `?`, but only in a call that could mean nothing else. S
 modulo operation if the statement has a `?`, or if the call has no values.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

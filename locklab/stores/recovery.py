@@ -5,8 +5,6 @@ recorded, although every connection still looks healthy. So nothing of such a wo
 it is marked as broken, and gets new connections and tables before its next use.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Concatenate

@@ -1,7 +1,5 @@
 """Convert table rows to the named entries that traces and invariants use, such as "account 1"."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterable
 from typing import Any, NamedTuple

@@ -5,8 +5,6 @@ through `Baseline.share`, reuses the `Table` objects of all others, and gets a s
 `Baseline.contents`. Hashing and comparing a table that was not reread then take constant time.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from functools import cache, cached_property, partial

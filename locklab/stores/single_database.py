@@ -3,8 +3,6 @@
 This is a convenience and not a safeguard: the login's privileges confine the script.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from locklab.engine.model.errors import LabkitError, NotModelled

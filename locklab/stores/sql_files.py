@@ -1,7 +1,5 @@
 """Find and decode SQL files: folders of migrations, gzip and byte order marks."""
 
-from __future__ import annotations
-
 import gzip
 import re
 import zlib

@@ -6,8 +6,6 @@ Known gap: the checked database may lack parts of the user's. `mysqldump` omits 
 scheduled events without `--routines --events`, and the loader skips some statements.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 

@@ -16,8 +16,6 @@ Known gap: a column's default can read the real clock or a random value. Only a 
 that column is rejected, so a worker can still get the value with `SELECT *`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import sqlite3

@@ -4,8 +4,6 @@ SQLite normally uses the highest row ID plus one. Only an AUTOINCREMENT table ha
 be set, so this adds that keyword to the stored definitions. It does not affect the format of rows.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Iterator
 from contextlib import closing, suppress

@@ -3,8 +3,6 @@
 A process that has ended is ignored, because its connection reports that.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

@@ -9,8 +9,6 @@ Known gap: `lock_timeout` covers a statement's whole wait. PostgreSQL restarts i
 a request in the queue for a busy row can wait longer there, and then succeed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Recognize transaction boundaries and plain reads, in both MySQL and PostgreSQL."""
 
-from __future__ import annotations
-
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.stores.postgresql.generated_ids import UUID_FUNCTIONS
 

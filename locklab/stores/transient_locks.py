@@ -7,8 +7,6 @@ a new outcome only if the row matches both before and after the write.
 Only comparisons of a column with a value are evaluated. Any other condition may be true.
 """
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Iterable, Iterator

@@ -5,8 +5,6 @@ a table counts as one. Statements that use triggers or stored routines are assum
 rejected.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 

@@ -4,8 +4,6 @@ Covers non-atomic acquisition (F01), a lock without an expiry (F02), a shared ow
 failed attempts that extend the TTL (F06), and entering the critical section without the lock (F50).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

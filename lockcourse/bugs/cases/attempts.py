@@ -4,8 +4,6 @@ Covers a worker that is blocked by its own lock or releases one that it does not
 lock that is released before the work has finished (F49).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -5,8 +5,6 @@ skewed or stale clock readings (F20), and workers that disagree about the lease 
 workers share one virtual clock, so skew is simulated by adding an offset for each worker.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace

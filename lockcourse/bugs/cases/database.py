@@ -5,8 +5,6 @@ ignored affected-row counts (F33). The cases run on SQLite, where each statement
 and never blocks, but the techniques apply to any SQL database.
 """
 
-from __future__ import annotations
-
 import sqlite3
 
 from lockcourse.bugs.case import Case

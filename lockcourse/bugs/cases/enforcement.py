@@ -3,8 +3,6 @@
 Voucher 7 must be paid out exactly once, although two workers handle duplicates of one request.
 """
 
-from __future__ import annotations
-
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.database import duplicate_rejected, with_lease
 from lockcourse.bugs.results import with_results

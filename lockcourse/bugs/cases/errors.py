@@ -4,8 +4,6 @@ The errors come from the critical section itself, from an expired lease, or from
 that drops a Redis request or reply.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace

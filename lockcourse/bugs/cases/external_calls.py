@@ -5,8 +5,6 @@ or reused idempotency keys (F32). The banks and shops are simulated by
 `locklab.stores.external_service`.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable
 from typing import Any

@@ -6,8 +6,6 @@ in the lock. The cases cover a counter that is reset (F24), and fencing tokens t
 or not checked properly (F25).
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable
 from typing import Any

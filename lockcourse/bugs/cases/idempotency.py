@@ -7,8 +7,6 @@ An idempotency record is a row with the operation's key and its state. "in progr
 worker has started and may have paid. "done" means that it has paid, and must never change.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Callable

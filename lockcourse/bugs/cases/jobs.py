@@ -5,8 +5,6 @@ Covers duplicate work that a lock does not prevent (F22), handing a lock from on
 are simulated with Redis lists and keys.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -3,8 +3,6 @@
 Each individual lock is implemented correctly, and no pauses or faults are injected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -5,8 +5,6 @@ stale holder that undoes its successor's work (F12). Renewal runs inline or in a
 here; see `renewal_threads` for threads and `tasks` for asyncio.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -4,8 +4,6 @@ Either the TTL is shorter than the work (F07), or the holder is paused or cannot
 Every lease lasts 100 ms of virtual time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from lockcourse.bugs.case import Case

@@ -5,8 +5,6 @@ correctly, so the fixes lie elsewhere: fencing tokens from durable storage, a de
 or a delay after a restart.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Any

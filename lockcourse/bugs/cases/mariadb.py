@@ -4,8 +4,6 @@ Covers releasing a lock before COMMIT (F27) and reading from a snapshot that pre
 (F28). The cases need a real server; without one, the error explains how to install it.
 """
 
-from __future__ import annotations
-
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.acquiring import balance_matches_withdrawals
 from lockcourse.bugs.cases.postgres import (

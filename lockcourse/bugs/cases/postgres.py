@@ -6,8 +6,6 @@ without one, the error explains how to install it. The database is always `share
 its tables, so that workers can be shared with the SQLite cases.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

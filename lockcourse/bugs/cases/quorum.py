@@ -4,8 +4,6 @@ The worker follows the algorithm in the Redis documentation, on three independen
 process pauses are injected.
 """
 
-from __future__ import annotations
-
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.lock_loss import flushed_while_held
 from lockcourse.bugs.results import with_results

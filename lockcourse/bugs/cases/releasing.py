@@ -5,8 +5,6 @@ In the F40 cases, workers A and B stand for two threads or forked processes. Onl
 is simulated, not any other shared memory. See `tasks` for asyncio.
 """
 
-from __future__ import annotations
-
 import random
 
 import redis

@@ -4,8 +4,6 @@ The thread either stops without the worker noticing (F09) or keeps renewing afte
 (F10). It renews a limited number of times, which keeps the state space finite.
 """
 
-from __future__ import annotations
-
 import threading
 
 from lockcourse.bugs.case import Case

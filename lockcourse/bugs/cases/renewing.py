@@ -5,8 +5,6 @@ worker that reacquires a lost lock must also read its data again. In every case,
 lets the lease expire first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -4,8 +4,6 @@ A long TTL blocks other workers after a crash, an operator deletes the wrong loc
 skipped because of the lock reports success.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from lockcourse.bugs.case import Case

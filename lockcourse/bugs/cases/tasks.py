@@ -4,8 +4,6 @@ All tasks of an event loop run on one thread. A CPU-bound task therefore starves
 (F09), and a token kept in thread-local storage is shared by all tasks (F40).
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Any

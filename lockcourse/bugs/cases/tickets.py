@@ -3,8 +3,6 @@
 Each seat is a row that is free, claimed ("A pays") or sold. The payment takes 2 s of virtual time.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from lockcourse.bugs.case import Case

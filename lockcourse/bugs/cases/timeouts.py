@@ -5,8 +5,6 @@ release (F16), and a request that arrives after its cancellation (F17). The lock
 `locklab.locks` and from redis-py run unmodified.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable
 from dataclasses import replace

@@ -7,8 +7,6 @@ in for its busy timeout. See `postgres` for statements that block. The database 
 `shared.bank`, whatever its tables.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from lockcourse.bugs.case import Case

@@ -4,8 +4,6 @@ The cases mix up seconds and milliseconds, minimum and maximum hold times, and t
 the TTL. All durations are in virtual time.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from lockcourse.bugs.case import Case

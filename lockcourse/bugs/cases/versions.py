@@ -3,8 +3,6 @@
 The cases run on SQLite. Those in which two workers edit a page share their setup with `database`.
 """
 
-from __future__ import annotations
-
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.database import editor, no_edit_is_lost, setup_page, version_conflict
 from lockcourse.bugs.cases.transactions import execute_with_retry, with_transaction_retry

@@ -5,8 +5,6 @@ backoff or jitter (F42), giving up too early (F44), and lost wakeups (F45). Work
 do with `me.event`, and the invariants here rely on those events.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from typing import Any

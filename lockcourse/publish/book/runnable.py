@@ -4,8 +4,6 @@ The HTML is a plain listing with its saved output. `static/cell.js` adds the con
 editor and Python from the site's `run` folder when they are first needed.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

@@ -8,8 +8,6 @@ pglite.js      the JavaScript of PostgreSQL
 licenses.txt
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import json

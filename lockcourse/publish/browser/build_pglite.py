@@ -1,7 +1,5 @@
 """Write the files that web/pglite.mjs downloads: PGlite itself and a prepared data directory."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

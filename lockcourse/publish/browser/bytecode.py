@@ -4,8 +4,6 @@ This runs in Pyodide at build time; see `web/precompile.mjs`. Any other module s
 its source is shipped.
 """
 
-from __future__ import annotations
-
 import importlib
 import importlib.util
 import marshal

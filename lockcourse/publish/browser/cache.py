@@ -1,7 +1,5 @@
 """Keep downloads and build products outside the checkout, under a hash of their inputs."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

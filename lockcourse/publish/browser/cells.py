@@ -3,8 +3,6 @@
 Every run has a new namespace, so its result does not depend on what the reader ran before.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import io

@@ -12,8 +12,6 @@ The selection errs on the side of running a statement. The exception is an *expe
 that uses `labkit`. It is run only for a name that it assigns, never for its side effects.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import copy

@@ -1,7 +1,5 @@
 """Describe an exception to the reader, with the lines of their cells and no other frames."""
 
-from __future__ import annotations
-
 import linecache
 import traceback
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """What the web worker provides to Python; see `web/python.mjs`. The functions need Pyodide."""
 
-from __future__ import annotations
-
 import importlib
 from functools import cache
 from typing import Any

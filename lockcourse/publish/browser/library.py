@@ -4,8 +4,6 @@ The dependencies are copied from this installation, so the site runs the version
 `requirements.lock`, as the workbook does.
 """
 
-from __future__ import annotations
-
 import importlib.metadata
 import io
 import json

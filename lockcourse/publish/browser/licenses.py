@@ -1,7 +1,5 @@
 """Write the notices and licences of the third-party software in `run/`."""
 
-from __future__ import annotations
-
 import importlib.metadata
 import json
 import sysconfig

@@ -4,8 +4,6 @@ A grader or the reader's code may catch the exception and carry on to a mark. Ea
 therefore recorded when it is created, and the cell runner discards the result of such a run.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

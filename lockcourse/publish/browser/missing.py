@@ -3,8 +3,6 @@
 Otherwise a grader would see an ordinary exception, and blame it on the reader's answer.
 """
 
-from __future__ import annotations
-
 import asyncio
 import builtins
 import shutil

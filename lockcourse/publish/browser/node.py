@@ -1,7 +1,5 @@
 """Run Node.js, and install the npm packages that `package-lock.json` pins."""
 
-from __future__ import annotations
-
 import platform
 import shutil
 import subprocess

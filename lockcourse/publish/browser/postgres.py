@@ -1,7 +1,5 @@
 """Make `postgres(...)` use PGlite; see the package `pglite`. PGlite loads on first use."""
 
-from __future__ import annotations
-
 import sys
 from types import ModuleType
 from typing import Any

@@ -1,7 +1,5 @@
 """Predict, without running it, whether a cell can run in the browser."""
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Sequence
 

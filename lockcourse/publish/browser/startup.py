@@ -1,7 +1,5 @@
 """Prepare Pyodide for the course. Nothing here has an effect until `start` is called."""
 
-from __future__ import annotations
-
 import gc
 import importlib
 import signal

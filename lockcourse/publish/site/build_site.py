@@ -8,8 +8,6 @@ is reported, and appears without its interactive stepper.
 With `book=True`, the pages also link to the chapters and the manual from `lockcourse.publish.book`.
 """
 
-from __future__ import annotations
-
 import importlib.metadata
 import json
 import os

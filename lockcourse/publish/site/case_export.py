@@ -1,7 +1,5 @@
 """Export a catalogue case for its page: the bug, the fix, and the difference between their code."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Embed the stepper, `<lab-stepper>`, in a chapter, a slide or a page of its own."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """The website's shared layout. Styles, scripts and data are inlined into every page."""
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from pathlib import Path

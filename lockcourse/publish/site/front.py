@@ -3,8 +3,6 @@
 A timeline is pre-rendered for every slider position, and front.js shows the selected one.
 """
 
-from __future__ import annotations
-
 import re
 from string import Template
 from urllib.parse import quote_plus

@@ -30,8 +30,6 @@ disabled, and otherwise [move, label, next node, step, violation message or NO_V
 A masked option, which is shown while lanes are hidden, is [move, label, is_enabled].
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from contextlib import closing
 from functools import partial

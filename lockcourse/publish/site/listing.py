@@ -4,8 +4,6 @@ The notebook's stepper abridges long code and omits constants. On the website, t
 always complete, because the reader has no editor to look in.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import json

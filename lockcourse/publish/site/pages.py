@@ -1,7 +1,5 @@
 """Render the website's bug catalogue, bug class pages, quiz and 404 page as HTML."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from string import Template

@@ -1,7 +1,5 @@
 """Record where each worker is in its code, for the states of an exported graph."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from types import CodeType
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 Open Graph requires absolute image URLs, so previews are built only if LABKIT_SITE_URL is set.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

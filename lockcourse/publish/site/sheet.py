@@ -1,7 +1,5 @@
 """Generate the printable handout and the pull request checklist from chapter 10's questions."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable
 from pathlib import Path

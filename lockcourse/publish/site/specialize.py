@@ -16,8 +16,6 @@ only the variant that runs, so captured constants replace their names and dead b
 The text is edited in place, which preserves its comments and line breaks.
 '''
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

@@ -5,8 +5,6 @@ therefore causes an error or a warning that names the argument to set, and skipp
 reported.
 """
 
-from __future__ import annotations
-
 import math
 import os
 import re

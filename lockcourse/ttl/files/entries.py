@@ -4,8 +4,6 @@ The list and table parsers both produce `Entries`. A row labeled as a total or a
 only if its value matches that aggregate, because a real job could have the same name.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 import re

@@ -4,8 +4,6 @@ The list may have a header and comments. Input that looks like columns is left t
 comma or a space could either separate values or be part of a number, the user is asked which it is.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ Logs are rejected instead of parsed, because only the user knows which lines bel
 the lock protects. Where possible, the error includes a shell command for them to adapt.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Sequence

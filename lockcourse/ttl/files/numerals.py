@@ -5,8 +5,6 @@ same decimal separator, so the other values usually settle it. If they do not, a
 user to specify it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 

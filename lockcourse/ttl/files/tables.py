@@ -6,8 +6,6 @@ summary rows, which `entries` removes. If the column is ambiguous, an error asks
 it.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import re

@@ -1,7 +1,5 @@
 """Read users' text files, which must be UTF-8 or UTF-16, up to a size limit."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -4,8 +4,6 @@ The word lists cover several languages. They need not be complete, because the c
 to confirm a column or a unit that is not recognized.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Find a row lock that protects nothing, because no transaction keeps it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from locklab.engine.model.exchanges import Exchange, exchanges

@@ -6,8 +6,6 @@ code of each step, then steps are cut to one line, and then the least important 
 step that the text refers to always stays, even if the report then grows beyond its limit.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections import Counter

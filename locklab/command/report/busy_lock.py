@@ -3,8 +3,6 @@
 For example, `Cache::lock()->get($callback)` skips its callback, and the caller uses the result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

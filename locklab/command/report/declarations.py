@@ -4,8 +4,6 @@ By the time the scheduler sends a command, `->withoutOverlapping()` has long ret
 stack contains it. The application's files are searched instead, and the key selects among matches.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterator, Mapping, Set

@@ -1,7 +1,5 @@
 """Render the report of a failure as a web page, or as Markdown for a job summary."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 The checker does not know that this schedule is wrong, so it names no anomaly and suggests no fix.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any

@@ -3,8 +3,6 @@
 That worker either queued it inside a transaction, or wrote the data only after queueing it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 from itertools import combinations, product
 from typing import NamedTuple

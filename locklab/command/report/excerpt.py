@@ -1,7 +1,5 @@
 """The steps of a trace that a report shows, with their source lines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Set
 from dataclasses import dataclass
 from itertools import groupby

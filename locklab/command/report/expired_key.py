@@ -4,8 +4,6 @@ The second command then creates it again, without its contents and without its T
 other worker. A plain SET does not count, because it does the same whether or not the key exists.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Find out what a worker did after one of its SQL statements had failed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Select the steps that a report never folds, so that it shows the bug even if it misnames it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Set
 from dataclasses import replace

@@ -5,8 +5,6 @@ show whether the code looks at the reply. So the worker must go on exactly as it
 success, and the serial runs must show that the refusal matters.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from typing import NamedTuple

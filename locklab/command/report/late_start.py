@@ -3,8 +3,6 @@
 It may start late, like a scheduled job's second server, or handle a webhook that arrives again.
 """
 
-from __future__ import annotations
-
 from itertools import permutations
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Recognize a key that gets its TTL only from a second command, such as INCR and then EXPIRE."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

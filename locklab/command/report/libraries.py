@@ -4,8 +4,6 @@ Laravel's features are recognized by their keys, and other locks by the files on
 between the user's code and Redis. The lock review has the same fixes in full.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple

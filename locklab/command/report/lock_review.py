@@ -4,8 +4,6 @@ Every lock with a TTL fails if its holder stalls, and the search often finds tha
 search, for `correct_lock`, shows what it hides. That changes only the report, never the verdict.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Each transaction is given as its locking statements, up to the one that waits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Sequence
 from itertools import combinations, permutations
 from typing import NamedTuple

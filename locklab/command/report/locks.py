@@ -1,7 +1,5 @@
 """Find what a failing trace shows about its locks: an expiry, or work outside the lock."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence, Set
 from itertools import combinations, groupby, permutations
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The middleware must write the damaged data before it passes the request on. A wr
 later may save what the application did, as a session's does, so ignoring it would hide the bug.
 """
 
-from __future__ import annotations
-
 import glob
 from collections.abc import Mapping
 from dataclasses import dataclass, replace

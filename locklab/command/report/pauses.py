@@ -1,7 +1,5 @@
 """Say how long a worker stalls in a failing trace, and whether the violation depends on that."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import takewhile

@@ -3,8 +3,6 @@
 Data flow inside a program is not visible, so a write is only assumed to depend on an earlier read.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

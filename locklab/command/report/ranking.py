@@ -1,7 +1,5 @@
 """Rank the steps of a failure, for a report that has room for only a few."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Set
 

@@ -5,8 +5,6 @@ once, because the read was a check. If it updates the row twice, the read suppli
 Wrong advice can lose data, so without such evidence the choice is a row lock, or no pattern.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence

@@ -4,8 +4,6 @@ Such a command is a conditional write: its reply tells the one worker that got t
 others. `Cache::pull()`, for example, sends GET and DEL, and returns the value whatever DEL replies.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from locklab.command.report.races import Operation

@@ -11,8 +11,6 @@ If A locks or writes a row that B has changed since the snapshot, current MariaD
 error 1020 instead. That is a snapshot conflict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import product
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Select the source lines to show for each step, from the program's call stacks."""
 
-from __future__ import annotations
-
 import contextlib
 import glob
 import re

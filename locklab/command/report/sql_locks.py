@@ -4,8 +4,6 @@ One is either a named lock, such as that of GET_LOCK(), or a row or flag that a 
 conditional write and later gives back. Row locks are the subject of other modules.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

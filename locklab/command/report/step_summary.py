@@ -1,7 +1,5 @@
 """Fit a step on a line: the columns that the workers race for, instead of whole rows."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Any

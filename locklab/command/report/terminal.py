@@ -4,8 +4,6 @@ In a pipe or a file, the verdict, facts and notes stay on one line each, so that
 The replay command is never wrapped, so that it can be copied.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

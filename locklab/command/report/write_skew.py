@@ -5,8 +5,6 @@ ready, and then check whether all its dishes are ready. Neither sees the other's
 so neither marks the order as complete.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import combinations
 from typing import NamedTuple

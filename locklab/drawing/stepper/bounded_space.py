@@ -4,8 +4,6 @@ A search must stay within the budgets, but a user may exceed them. The `StateSpa
 be created without budgets, and this module tracks them alongside each state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from locklab.engine.model import schedule as moves

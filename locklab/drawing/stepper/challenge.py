@@ -1,7 +1,5 @@
 """A challenge: the reader reaches a goal by violating the invariant, and then attacks the fix."""
 
-from __future__ import annotations
-
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
 from locklab.engine.model.errors import LabkitError

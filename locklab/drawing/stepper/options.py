@@ -1,7 +1,5 @@
 """The stepper's choices for the next step, with their labels and keyboard shortcuts."""
 
-from __future__ import annotations
-
 import string
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The stepper's messages and table rows, as plain text."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from locklab.drawing.captions import describe_reply

@@ -1,7 +1,5 @@
 """A compact timeline for the stepper: the most recent steps in a single row."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from locklab.drawing.columns import Phrase, fit_last_columns

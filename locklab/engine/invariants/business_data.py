@@ -11,8 +11,6 @@ Known gaps:
   program's error handling may be checked.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

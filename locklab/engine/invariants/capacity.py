@@ -5,8 +5,6 @@ forever, and a wrongly released lock admits one too many. To expose these, the e
 functions run again under unused names. This assumes that they do not depend on their name.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterator
 from itertools import cycle, islice

@@ -4,8 +4,6 @@ A change counts as locking if a worker that runs alone undoes it before it ends,
 key with a TTL on condition that the key does not exist.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 

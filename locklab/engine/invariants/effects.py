@@ -4,8 +4,6 @@ An effect is the event `effect(key, idempotency_key=None)`, where `key` names th
 receiver is assumed to discard every request whose idempotency key it has seen before.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable
 from typing import NamedTuple
 

@@ -8,8 +8,6 @@ words, so a row in `protokoll` counts as work too. If the invariant is a Python 
 counts as work.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Container, Hashable, Iterator
 

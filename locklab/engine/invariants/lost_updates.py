@@ -15,8 +15,6 @@ value that is computed from another key or field is not followed. Pops and remov
 score, such as ZREMRANGEBYSCORE, are assumed not to rely on an earlier read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -10,8 +10,6 @@ to compare it. Reading the token from the lock itself does not make a worker a d
 that tries to acquire the lock with the same value is not one either, since the value is not unique.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple

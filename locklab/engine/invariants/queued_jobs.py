@@ -15,8 +15,6 @@ Known gaps: a job that stops early passes if it queues an alert at most once. So
 takes a due job from a sorted set, does nothing with it, and pushes it onto another queue's list.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -11,8 +11,6 @@ could write, but reads the lock without its token and changes nothing.
 Known gap: an attempt that writes even when it is refused, as INCR and GETSET do, is not seen.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What a monitor concludes about one step, and how it remembers a step that it cannot judge."""
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import NamedTuple
 

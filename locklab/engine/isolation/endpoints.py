@@ -1,7 +1,5 @@
 """Network endpoints, and the "HOST:PORT" syntax and the meaning of `allow_connect`."""
 
-from __future__ import annotations
-
 import contextlib
 import ipaddress
 import os

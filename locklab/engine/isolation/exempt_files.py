@@ -4,8 +4,6 @@ A wrong guess destroys a user's file, and a name such as `crash.log` can also be
 So a log, or a text file in `logs/`, may only grow.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

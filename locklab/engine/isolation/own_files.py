@@ -12,8 +12,6 @@ stays if the user saves it in the meantime, because it then has another inode or
 Known gap: a file is still removed if the user edits it in place, and a program changes it again.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

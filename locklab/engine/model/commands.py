@@ -5,8 +5,6 @@ can choose which worker runs next. A request is the unit of interleaving. A Redi
 transaction counts as one request, because the server executes it atomically.
 """
 
-from __future__ import annotations
-
 import math
 import pickle
 import re

@@ -7,8 +7,6 @@ each step or state therefore uses the functions below, which also accept a plain
 The mappings go from a name to a `Key`, which holds the value of a Redis key or a table row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import chain, compress, filterfalse

@@ -1,7 +1,5 @@
 """Choose the doubts to report, so that the user can resolve all of them before the next search."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import replace

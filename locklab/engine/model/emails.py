@@ -6,8 +6,6 @@
 [('the email "Your receipt" to a1@example.org', 'Paid at #.')]
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 import sys

@@ -5,8 +5,6 @@ created while a worker is running, it aborts the run even if the worker catches 
 worker would never see that exception with a real server.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from greenlet import getcurrent

@@ -1,7 +1,5 @@
 """Pair each command of a trace with its reply, which arrives in a later step if it blocked."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from locklab.engine.model import schedule as moves

@@ -1,7 +1,5 @@
 """The interfaces of a worker that runs an external program, and of the stubs that it calls."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager

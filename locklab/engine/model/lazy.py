@@ -3,8 +3,6 @@
 Lazy exports keep imports fast, because a submodule is loaded only when one of its names is used.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import sys
 from collections.abc import Callable, Mapping

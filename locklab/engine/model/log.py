@@ -1,7 +1,5 @@
 """What an external program logs: the lines that it appends to files, or that its server prints."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 `invariants.serial.private_middleware` finds these facts, and explains them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum, auto

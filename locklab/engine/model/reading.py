@@ -1,7 +1,5 @@
 """Read a user's text and JSON as editors and shells really save them."""
 
-from __future__ import annotations
-
 import json
 from typing import Any, NoReturn
 

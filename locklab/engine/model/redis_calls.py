@@ -6,8 +6,6 @@ data looks the same after INCR as after a SET of the next number. A write that n
 is `Action.OTHER`, so that an invariant can doubt it instead of overlooking it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import Enum, auto
 from itertools import takewhile

@@ -4,8 +4,6 @@ Such an error suggests that the program was written for another server or schema
 to normal operation, such as a duplicate key, a deadlock or NOSCRIPT, are not rejections.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

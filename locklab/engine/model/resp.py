@@ -5,8 +5,6 @@ client in any language. Decoding uses hiredis. Encoding follows the RESP specifi
 documentation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -5,8 +5,6 @@ each of its JSON fields, each header and cookie, and the session file.
 See `outcome.response_content`.
 """
 
-from __future__ import annotations
-
 import base64
 import functools
 import json

@@ -7,8 +7,6 @@ advances virtual time or injects a server fault. `MEANING` lists all kinds of st
 Only the syntax is checked here. Whether a step is enabled is checked during replay.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The settings under which a database ran the workers' statements, for the report."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

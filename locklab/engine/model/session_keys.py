@@ -10,8 +10,6 @@ These formats are read, also inside a cache entry's serialize() or inside base64
 An encrypted or pickled session is not read, and nothing is ever executed.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import re

@@ -15,8 +15,6 @@ The masks named `without_...` apply to any text. The patterns that recognize a g
 in `value_guesses`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable
 

@@ -1,7 +1,5 @@
 """The parts of a database's error, which `stores.sql_commands.encode_error` encodes as RESP."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

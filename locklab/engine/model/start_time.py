@@ -13,8 +13,6 @@ its field, column or key. The real clock is never consulted, so the choice is re
     other *_at, *_time, *_date  as for run_at, but at most one day after the newest created_at
 """
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 import functools

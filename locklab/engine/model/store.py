@@ -1,7 +1,5 @@
 """The interface that every store implements, and the contents of its snapshots."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

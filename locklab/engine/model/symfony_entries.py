@@ -8,8 +8,6 @@ The layouts are those of Symfony 6.1 and later, in `Traits/ValueWrapper.php` and
 `Marshaller/TagAwareMarshaller.php`.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A trace has one row per step, with the command, its reply and any side effects. 
 time, so its text is the same on every machine.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace

@@ -24,8 +24,6 @@ closing line.
 The guesses from English names are in `locklab.engine.invariants.name_guesses`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Container

@@ -3,8 +3,6 @@
 Code reads only the fields, so a sentence can be reworded without changing a schedule or a report.
 """
 
-from __future__ import annotations
-
 import copy
 import re
 from collections.abc import Iterable

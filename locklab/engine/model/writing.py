@@ -4,8 +4,6 @@ The content first goes to a temporary file in the same folder, and gets its fina
 is complete. A killed process leaves that file behind, and a later write to the folder removes it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

@@ -4,8 +4,6 @@ Subscribing is not a step, so its order relative to a PUBLISH is unknown. Subscr
 messages are therefore collected over the whole search, and any match ends it as undecided.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from locklab.engine.model.commands import Argv, describe

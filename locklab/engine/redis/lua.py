@@ -14,8 +14,6 @@ Known gaps:
   `string.find()` and `..` fail on it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json

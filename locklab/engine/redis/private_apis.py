@@ -6,8 +6,6 @@ tests/locklab/engine/redis/test_private_apis.py that identifies what an upgrade 
 pyproject.toml allows only versions that pass those tests.
 """
 
-from __future__ import annotations
-
 import _threading_local
 import asyncio
 import contextlib

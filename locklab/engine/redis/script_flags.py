@@ -3,8 +3,6 @@
 Only no-writes has an effect on a standalone primary that is not out of memory.
 """
 
-from __future__ import annotations
-
 from locklab.engine.redis.private_apis import SimpleError
 
 _FLAGS = {"no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"}

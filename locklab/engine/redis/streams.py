@@ -5,8 +5,6 @@ tests/locklab/servers/test_streams.py compares the commands with real servers.
 Known gap: the idle times in XINFO CONSUMERS are not simulated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 

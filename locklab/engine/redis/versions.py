@@ -5,8 +5,6 @@ Commands that fakeredis lacks are then added to that store only, without patchin
 tests in tests/locklab/servers compare them with real servers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal

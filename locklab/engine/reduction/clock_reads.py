@@ -21,8 +21,6 @@ as `locals()`, which is one reason why `policy` keeps reductions off for small s
     EXACT
 """
 
-from __future__ import annotations
-
 import dis
 import enum
 import functools

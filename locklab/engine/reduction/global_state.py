@@ -22,8 +22,6 @@ Known gap: Python function workers run in one process, so a global variable keep
 to run. The checker does not always notice.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dis
 import functools

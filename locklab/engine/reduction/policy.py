@@ -12,8 +12,6 @@ The switch depends on a count and not on elapsed time, so results are reproducib
 discovered before the switch stay distinct, so the search continues without a restart.
 """
 
-from __future__ import annotations
-
 from typing import Literal, get_args
 
 from locklab.engine.model.errors import LabkitError

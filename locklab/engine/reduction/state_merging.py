@@ -13,8 +13,6 @@ A run is never merged if it has several threads, has used a store other than Red
 objects that refer to its handle or client, such as a lock.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Hashable, Iterator, Mapping
 from types import FrameType

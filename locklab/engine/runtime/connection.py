@@ -8,8 +8,6 @@ Commands that touch no data (the handshake, SELECT, SCRIPT LOAD and a NOSCRIPT r
 handled here and do not count as steps. Python workers must use RESP2.
 """
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import hashlib

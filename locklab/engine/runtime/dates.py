@@ -5,8 +5,6 @@ Their constructors return instances of the real classes, and `isinstance` accept
 Outside a worker, a setup or a check, they read the real clock.
 """
 
-from __future__ import annotations
-
 import builtins
 import contextlib
 import datetime

@@ -7,8 +7,6 @@ found so far. There are two exceptions, in which a `KeyboardInterrupt` is raised
 - In a notebook, from any later search of the same cell. Otherwise a loop would just carry on.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Callable, Iterator

@@ -9,8 +9,6 @@ An exception counts as internal if it originates in the checker's code anywhere 
 statement. Explicit raises are assumed to imitate the real object.
 """
 
-from __future__ import annotations
-
 import dis
 import functools
 import inspect

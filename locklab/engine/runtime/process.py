@@ -10,8 +10,6 @@ races in Python code between two such points are therefore not explored. An asyn
 a command or sleeps also counts as a thread; see `tasks`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gc

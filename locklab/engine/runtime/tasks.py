@@ -6,8 +6,6 @@ to the scheduler as a thread. As in real asyncio, a task that computes or makes 
 holds up the whole loop. Real network and subprocess operations are rejected.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from functools import partial

@@ -5,8 +5,6 @@ Timer and Queue are written in Python on top of locks, so they work unchanged. `
 installs the replacements and passes the calling worker's process as their first argument.
 """
 
-from __future__ import annotations
-
 import threading
 from typing import Any
 

@@ -9,8 +9,6 @@ Calls made directly from C code and the iteration order of sets cannot be patche
 depends on them is nondeterministic.
 """
 
-from __future__ import annotations
-
 import asyncio
 import builtins
 import contextlib

@@ -6,8 +6,6 @@ effect only while the thread executes Python bytecode. A platform without thread
 itself; see `without_thread`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import functools

@@ -5,8 +5,6 @@ Each supplies its own state type and successor function. States must be hashable
 of a state must not change during a search.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections import deque

@@ -4,8 +4,6 @@ The remaining budget is part of every state, so it is stored as a small integer 
 and late starts cost nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from locklab.engine.model import schedule as moves

@@ -24,8 +24,6 @@ Known gaps:
   result. This affects Python function workers, column defaults, and Redis's TIME inside a script.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import re

@@ -14,8 +14,6 @@ A search that uses them reaches new runs, so it counts only if `TimeSurvey.exami
 nothing new. Its stored times are inexact, so a violation must be repeated with exact clocks.
 """
 
-from __future__ import annotations
-
 import functools
 
 from locklab.engine.model.timestamps import EXAMPLE_DEADLINE_MS, StoredDeadlines

@@ -8,8 +8,6 @@ passes. Any schedule that breaks an assumption has a prefix that does not, so th
 reaches the offending step too. It then sets `refuted`, and the caller must start again.
 """
 
-from __future__ import annotations
-
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
 from locklab.engine.model.lazy import MemoTable

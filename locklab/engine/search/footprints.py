@@ -5,8 +5,6 @@ deletes, those of Lua scripts and expiries, are found by comparing the stores be
 step. Both cover only the steps that have been recorded so far.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from locklab.engine.model.commands import Command

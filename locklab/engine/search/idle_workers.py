@@ -41,8 +41,6 @@ Known gaps:
 * A queue worker's output, logs and `returned` markers are never compared.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Callable, Hashable, Iterable, Sequence

@@ -4,8 +4,6 @@ Most doubts are never reported, because a later schedule fails. An `Origin` ther
 to find the schedule, and `doubt_traces` asks for it once the search has ended.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable
 from functools import partial

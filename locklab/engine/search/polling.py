@@ -13,8 +13,6 @@ Known gap: if a worker's real work in every round is to change a timestamp, or a
 resembles one, that looks like the heartbeat of an idle worker.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterator

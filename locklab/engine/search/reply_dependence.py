@@ -5,8 +5,6 @@ counter, or it may be a coincidence. The serializability check needs to know, be
 generated IDs as interchangeable. Only integer replies from Redis to Python workers are tested.
 """
 
-from __future__ import annotations
-
 import re
 
 from locklab.engine.model.commands import Command

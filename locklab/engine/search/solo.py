@@ -20,8 +20,6 @@ an event after any of the three, so a caller that looks only at commands misses 
 A step is taken only when the caller asks for it, because it may cost a run of a program.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field

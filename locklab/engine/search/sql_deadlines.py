@@ -17,8 +17,6 @@ Known gap: a period that begins and ends between two of the times tried is misse
 Python that was never true. It lists other times under "Not tried".
 """
 
-from __future__ import annotations
-
 import bisect
 import functools
 import itertools

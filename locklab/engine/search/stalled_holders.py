@@ -13,8 +13,6 @@ All of this is a guess about where to look first. Each of these schedules also b
 `ONE_PAUSE` of `context_bounding`, so trying them changes the cost of a verdict, but not the bounds.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Set
 from functools import partial

@@ -5,8 +5,6 @@ the cause is complete without it. The step that contains the cause replaces that
 worker's real first one. The restriction is thus part of the state, and every search obeys it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from locklab.engine.model.causes import Cause

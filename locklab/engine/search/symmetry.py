@@ -7,8 +7,6 @@ Two BEGINs commute, so in a transaction every order would return with the second
 that have sent only BEGIN are therefore interchangeable too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, TypeVar
 

@@ -10,8 +10,6 @@ workers end in the same way. Any other failure is shown first. This only chooses
 schedules, and never changes a verdict.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Hashable

@@ -1,7 +1,5 @@
 """What a single command or reply shows about the use of time; see `time_use`."""
 
-from __future__ import annotations
-
 from locklab.engine.model.commands import Command, Pending, Reply, ServerReply, Waiting
 from locklab.engine.model.sql_errors import SqlError
 from locklab.engine.model.timestamps import YEAR_S, TimestampMatch, as_text, find_timestamps

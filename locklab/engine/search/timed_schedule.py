@@ -1,7 +1,5 @@
 """Carry a schedule over to a state space that may have more deadlines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The rules by which a state space lets time pass."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Mapping
 
 from locklab.engine.model.timestamps import StoredDeadlines

@@ -10,8 +10,6 @@ Both rules only leave out schedules, so a counterexample replays without them. `
 the rest of a wait, including its end.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Iterator
 from itertools import cycle, islice

@@ -9,8 +9,6 @@ Known gap: only a few earlier times are tried. A job that skips an expired coupo
 something else, can therefore pass unless `--start` gives a time at which the coupon is valid.
 """
 
-from __future__ import annotations
-
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model import shapes
 from locklab.engine.model.start_time import earlier_starts, format_start

@@ -6,8 +6,6 @@ there to be admitted too early. The extra worker runs the first worker's functio
 apply only if several workers already share that function.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator

@@ -4,8 +4,6 @@ A worker that fails only in some schedules, such as when the lock is busy, is no
 A scheduler ends normally even if its task fails, so tasks are examined separately.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import islice, permutations
 

@@ -3,8 +3,6 @@
 A search and a dry run both take these doubts from here. They need no further run of a worker.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -10,8 +10,6 @@ Known gap: a job may skip an alert because a key such as `alerted-recently` has 
 goes unreported if the skipped code changes only that key, a cache or a bookkeeping table.
 """
 
-from __future__ import annotations
-
 import re
 
 from locklab.engine.invariants.name_guesses import is_bookkeeping, is_cache, leave_out

@@ -6,8 +6,6 @@ Known gap: a job that is never processed, for example because no worker listens 
 if serial runs leave it too, or if the invariant does not cover the queue.
 """
 
-from __future__ import annotations
-
 from locklab.engine.invariants.name_guesses import is_queue, is_queue_name
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.records import records_of

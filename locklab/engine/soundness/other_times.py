@@ -11,8 +11,6 @@ Refilling a cache is not new work. It is recognized by its effect: the worker st
 that has just expired, with a new TTL, and the rest of its `Conduct` stays the same.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from locklab.engine.invariants.data_access import Write, writes_between

@@ -5,8 +5,6 @@ harmless unless the program uses its clock; see `locklab.programs.determinism.cl
 evidence.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -3,8 +3,6 @@
 The production server may accept the command, and the code that would then run was never checked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

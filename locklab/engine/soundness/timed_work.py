@@ -20,8 +20,6 @@ must be over a week old. There is a warning if an SQL statement tests whether th
 not if an `if` in the program does.
 """
 
-from __future__ import annotations
-
 import bisect
 from collections.abc import Hashable, Iterable, Iterator
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 This heuristic only explains a search that has already stopped. It never changes a verdict.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from itertools import islice

@@ -4,8 +4,6 @@ An application that answers 404 or 419 has no race, so the search would pass. On
 request may still have one, for example in its count of failed logins, so such a violation is kept.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from locklab.engine.invariants.data_access import Write, writes_between

@@ -4,8 +4,6 @@ Their operations are not interleaved, and their state is not reset. A run may th
 an earlier run has already done the work, and skip the code under test.
 """
 
-from __future__ import annotations
-
 import glob
 import os
 import re

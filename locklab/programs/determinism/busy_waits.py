@@ -5,8 +5,6 @@ clock's file for every reading, so inotify can count the readings. The test is a
 duration, so that a slow program is not mistaken for one that waits.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import functools

@@ -9,8 +9,6 @@ Known gap: of the libraries, only PHP packages named lock, mutex or semaphore ar
 are autoloaded under `php -r` or `php -n` are not read either.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time

@@ -4,8 +4,6 @@ Such a value differs between runs as soon as one of its fields is a timestamp or
 fields are still data, which `random_values` must not mistake for part of that token.
 """
 
-from __future__ import annotations
-
 import base64
 import pickletools
 import re

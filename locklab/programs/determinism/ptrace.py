@@ -4,8 +4,6 @@ The checker attaches by itself and does not start a tool such as strace, because
 ptrace_scope=1, the default on Ubuntu, lets only an ancestor trace a process.
 """
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import os

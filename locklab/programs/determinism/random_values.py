@@ -14,8 +14,6 @@ Known gaps:
 * An amount that happens to equal the process ID that a worker has stored is not compared.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace

@@ -11,8 +11,6 @@ Known gap: a wait of over 14 hours can end early, and so can any wait in a progr
 Python, or on a system without /dev/shm.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import re

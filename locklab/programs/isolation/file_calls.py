@@ -1,7 +1,5 @@
 """Decode the system calls that change files or attach System V IPC objects."""
 
-from __future__ import annotations
-
 import os
 
 from locklab.engine.isolation.changes import (

@@ -7,8 +7,6 @@ that is suspended is held at such an `open` until its turn comes.
 Known gap: anything beyond the first megabyte that one step writes to a log is ignored.
 """
 
-from __future__ import annotations
-
 import contextlib
 import mmap
 import os

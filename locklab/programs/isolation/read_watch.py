@@ -1,7 +1,5 @@
 """Detect reads of a few files with inotify(7), at no cost to the reads of all other files."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import struct

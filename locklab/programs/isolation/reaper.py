@@ -4,8 +4,6 @@ A shell in a separate session waits for end-of-file on a pipe that only the chec
 It then runs this file as a script, which therefore imports only the standard library.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -4,8 +4,6 @@ A query with sock_diag(7) takes 0.2 ms. Reading /proc/net/tcp takes many times a
 prints every connection that was closed in the last minute, so it serves only as a fallback.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

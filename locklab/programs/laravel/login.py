@@ -4,8 +4,6 @@
 creates the session or the token itself.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Find a Laravel application, and read the settings that a check depends on."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -3,8 +3,6 @@
 An additional ini file prepends a script that lists them when the program exits.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Iterator, Mapping

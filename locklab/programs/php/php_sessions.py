@@ -5,8 +5,6 @@ is recognized by its file name, which encodes random bytes that the run has just
 works in any directory and leaves `session.save_path` alone, which may be the address of a server.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import string

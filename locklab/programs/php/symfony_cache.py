@@ -6,8 +6,6 @@ therefore answers that locks are not available, and Symfony computes the entry w
 then behave as on separate servers, where that lock does not protect them either.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

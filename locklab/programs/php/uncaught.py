@@ -16,8 +16,6 @@ Known gaps:
   directly may do nothing. An `open_basedir` must include the folder of the `locklab` package.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path

@@ -3,8 +3,6 @@
 They cover the conventions of common frameworks, so most programs need no configuration change.
 """
 
-from __future__ import annotations
-
 #: Stands for the name of the check's database, which differs in every search.
 OWN_DATABASE = "$DB_DATABASE"
 _HOST, _USER, _PASSWORD = "127.0.0.1", "root", "secret"

@@ -4,8 +4,6 @@ A connection serves a single request. Some clients silently resend a request tha
 connection, so keeping connections open would make the steps depend on timing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from email.message import Message
 

@@ -5,8 +5,6 @@ settings, statement preparation and metadata queries cannot affect other workers
 answered immediately. This assumes that the schema does not change during a search.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, ClassVar

@@ -10,8 +10,6 @@ effect without the first, and the program may go on after the second reply witho
 first, for example to release its lock.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 from locklab.engine.model.commands import REDIS_READS, Command, Pending, Reply

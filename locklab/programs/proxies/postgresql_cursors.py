@@ -15,8 +15,6 @@ Outside a transaction, DECLARE ... WITH HOLD evaluates the whole query at once, 
 itself forbids only a locking clause.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import NamedTuple
 

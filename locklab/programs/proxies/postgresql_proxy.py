@@ -5,8 +5,6 @@ statement preparation and catalog queries cannot affect other workers, so they a
 immediately. This assumes that the schema does not change during a search.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterator
 from typing import Any, ClassVar, NamedTuple

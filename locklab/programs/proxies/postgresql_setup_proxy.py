@@ -1,7 +1,5 @@
 """The PostgreSQL proxy of a setup command. It runs each statement at once, including DDL."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from locklab.engine.model.commands import SendCommand

@@ -11,8 +11,6 @@ Known gaps:
   `connect()` is not checked.
 """
 
-from __future__ import annotations
-
 import hashlib
 
 import hiredis

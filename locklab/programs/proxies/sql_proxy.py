@@ -3,8 +3,6 @@
 Subclasses parse the wire protocol and decide which statements need a step.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

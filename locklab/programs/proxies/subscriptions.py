@@ -1,7 +1,5 @@
 """The Pub/Sub state of one Redis connection. It confirms subscriptions but delivers no messages."""
 
-from __future__ import annotations
-
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Argv
 from locklab.engine.redis.channels import SUBSCRIBE_COMMANDS

@@ -1,7 +1,5 @@
 """The command that starts an application's server: the user's own, or `php -S`."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Find the CSRF tokens and the password fields of an HTML page."""
 
-from __future__ import annotations
-
 import re
 from html.parser import HTMLParser
 from urllib.parse import urljoin, urlsplit

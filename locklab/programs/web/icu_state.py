@@ -5,8 +5,6 @@ them, and nothing resets them. Asking for them would set them too. But they are 
 a process whose static variables are unchanged has not read them.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

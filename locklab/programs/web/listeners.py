@@ -4,8 +4,6 @@ Another process may take the port before the server binds it, so a successful co
 nothing. A request is sent only to a socket that one of the server's processes has open.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import random

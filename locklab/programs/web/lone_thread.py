@@ -10,8 +10,6 @@ discard its children hides them, so one that ignores SIGCHLD does not count as a
 Known gap: the flag SA_NOCLDWAIT does that too, and /proc does not show it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Build a JSON body from fields with HTTPie's nested names, such as `items[0][sku]`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any

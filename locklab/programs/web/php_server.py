@@ -26,8 +26,6 @@ Known gaps:
   share a server.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import stat

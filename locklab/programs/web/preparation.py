@@ -4,8 +4,6 @@ They behave like a browser: they keep cookies, follow redirects, and load a form
 without a CSRF token is refused.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ Each run then has its own session and its own count in the throttle, as it alrea
 of a session file. The engine's `private_middleware` decides when that is allowed.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence

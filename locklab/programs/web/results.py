@@ -1,7 +1,5 @@
 """Collect the result of a request: what the client received, and its session file."""
 
-from __future__ import annotations
-
 import os
 from urllib.parse import quote
 

@@ -6,8 +6,6 @@ while the server is idle, just before the request. A thread that waits anywhere 
 the request. An event loop always waits in the same place, so it is told apart by its timer.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 import re

@@ -3,8 +3,6 @@
 `http.cookiejar` does not fit, because it compares expiry dates with the real clock.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

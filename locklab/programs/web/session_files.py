@@ -5,8 +5,6 @@ of the others, and PHP's lock would block them. But only one run is awake at a t
 moved into place for each step, and moved aside afterwards, together with any lock on it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Read from a request's commands what it has loaded as its session, and what it has saved."""
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Iterable, Iterator

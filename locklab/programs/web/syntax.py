@@ -6,8 +6,6 @@ The text is split into words as by a shell. `{token}` is Lock Lab's own addition
 header, it stands for a field of an earlier JSON response.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

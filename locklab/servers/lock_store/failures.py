@@ -4,8 +4,6 @@ Each function returns the end of the sentence "The server could not be checked: 
 AUTH is never quoted, because a server may repeat the arguments of a command that it rejects.
 """
 
-from __future__ import annotations
-
 import re
 import ssl
 from collections.abc import Callable, Mapping

@@ -4,8 +4,6 @@ A finding is a "risk" if a lock could disappear, or be granted twice, while its 
 working. This module does no I/O, and never assumes a value that the server did not disclose.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ This may be a production server, so only read-only commands are sent and no mess
 password. INFO is required; the other commands may be forbidden.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The explanations and recommendations in the lock-store report. `findings` selects them."""
 
-from __future__ import annotations
-
 GOOD, RISK, NOTE, UNKNOWN = "good", "risk", "note", "unknown"
 
 _USE_FENCING = "make the protected resource reject stale writes (notebook 04)"

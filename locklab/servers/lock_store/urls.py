@@ -4,8 +4,6 @@ Only the address, the credentials and the TLS options matter, because the check 
 server. Other options, including the database number, are ignored. No message quotes a URL.
 """
 
-from __future__ import annotations
-
 import inspect
 import os
 import re

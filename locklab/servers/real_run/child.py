@@ -4,8 +4,6 @@
 is that the connection waits for the worker's turn before it sends a command.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import io

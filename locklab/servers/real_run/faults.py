@@ -3,8 +3,6 @@
 The sentences contain nothing that depends on timing, so they are the same in every run.
 """
 
-from __future__ import annotations
-
 import time
 from contextlib import closing
 from typing import cast

@@ -6,8 +6,6 @@ itself. A command for another resource goes to the runner as a `Command`, and th
 with the reply. The worker's last message is `Finished`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Start, signal and end the process of one worker. This needs a POSIX system."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import marshal

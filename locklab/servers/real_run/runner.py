@@ -4,8 +4,6 @@ Every worker waits at a barrier before each of its commands, and the schedule de
 next. So the race happens in every run, however busy the machine is.
 """
 
-from __future__ import annotations
-
 import contextlib
 import linecache
 import signal

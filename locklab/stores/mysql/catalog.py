@@ -3,8 +3,6 @@
 Triggers and routines play no part, because `stored_code` rejects the statements that use them.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple

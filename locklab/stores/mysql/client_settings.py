@@ -3,8 +3,6 @@
 They are attached to every statement, so that it can be replayed on any server connection.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Read and restore the committed data, visiting only the tables that may have changed."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Read and set the AUTO_INCREMENT counters of tables, which are not transactional."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 

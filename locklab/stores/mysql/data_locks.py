@@ -4,8 +4,6 @@ MySQL's InnoDB status output omits transactions that have not written, so it mis
 locks. MariaDB has no such tables; see `lock_waits`.
 """
 
-from __future__ import annotations
-
 import csv
 
 from locklab.stores.mysql.backend import Backend, QueryError

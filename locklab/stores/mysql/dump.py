@@ -1,7 +1,5 @@
 """Dump the user's MySQL or MariaDB database as SQL statements, in a read-only transaction."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Iterator, Sequence

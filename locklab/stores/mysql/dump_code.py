@@ -3,8 +3,6 @@
 Known gap: an account that lacks the TRIGGER privilege sees no triggers, so none are copied.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 

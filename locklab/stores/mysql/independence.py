@@ -12,8 +12,6 @@ An INSERT only takes shared locks in its parent tables, so inserts into `payment
 can commute although both refer to `orders`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple

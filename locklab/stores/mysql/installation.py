@@ -1,7 +1,5 @@
 """Find the MySQL and MariaDB server programs on this machine, and say how to install one."""
 
-from __future__ import annotations
-
 import functools
 import os
 import re

@@ -4,8 +4,6 @@ The server has no authentication, so it listens only on a Unix socket in a direc
 owner can access. If this process is root, the server runs as "nobody".
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

@@ -4,8 +4,6 @@ The start time is chosen from the initial data, so the schema is first loaded at
 It has to be loaded again only if it stored that time. When in doubt, it is.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Iterable
 

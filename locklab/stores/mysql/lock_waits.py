@@ -5,8 +5,6 @@ process list shows "Updating" for both running and blocked statements. Lock hold
 if innodb_status_output_locks is on. On MySQL, this is only the fallback for `data_locks`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Any, NamedTuple

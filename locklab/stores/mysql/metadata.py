@@ -5,8 +5,6 @@ not depend on other workers, so they are not steps in a schedule. They run on a 
 and the replies are memoized.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Sequence
 from decimal import Decimal

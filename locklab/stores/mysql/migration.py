@@ -1,7 +1,5 @@
 """A real MySQL session for a program that changes the schema while it is being loaded."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

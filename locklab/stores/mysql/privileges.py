@@ -1,7 +1,5 @@
 """Ask a MySQL or MariaDB server what an account can change outside the scratch databases."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import secrets

@@ -5,8 +5,6 @@ RESP, the Redis protocol, which all stores use. Result sets are assumed to conta
 CLIENT_DEPRECATE_EOF). Throughout, `state` means the SERVER_STATUS flags.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache

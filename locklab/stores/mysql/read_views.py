@@ -5,8 +5,6 @@ with other sessions' uncommitted statements, and can be dropped once its own tra
 This assumes that no BEGIN commits implicitly; the store rejects one inside a transaction.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 

@@ -4,8 +4,6 @@ Outside a transaction, a plain SELECT takes no row locks and sees only committed
 `SELECT stock FROM items` has the same reply in all states that differ only in `orders`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 
 from locklab.engine.model.commands import statement_of

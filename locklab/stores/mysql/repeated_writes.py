@@ -5,8 +5,6 @@ transaction uses them. So the `UPDATE sessions` that ends every request has the 
 same effect in all states that differ only in `orders`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import NamedTuple
 

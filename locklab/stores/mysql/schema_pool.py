@@ -7,8 +7,6 @@ Copies share server-wide state: named locks, and the purging of deleted rows tha
 still need. The store stops using the pool as soon as a statement could depend on either.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """A scratch database on the user's MySQL or MariaDB server, and a login confined to it."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import secrets

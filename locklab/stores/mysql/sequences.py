@@ -1,7 +1,5 @@
 """Read and restore MariaDB's sequences, which are not transactional. MySQL has none."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -3,8 +3,6 @@
 A private server is removed with its data when this process exits.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import importlib.util

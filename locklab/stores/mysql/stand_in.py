@@ -1,7 +1,5 @@
 """Tell the user when MySQL or MariaDB runs SQL that may have been written for the other."""
 
-from __future__ import annotations
-
 import os
 
 from locklab.engine.model.errors import SchemaError

@@ -19,8 +19,6 @@ That includes a statement that matches no row. The optimizer may scan the table 
 fits, and the scan locks every row. Symfony Messenger's cleanup DELETE deadlocks in this way.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping
 from itertools import product

@@ -3,8 +3,6 @@
 Code inside the server has steps that no schedule covers. It is no obstacle until it is used.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import NamedTuple

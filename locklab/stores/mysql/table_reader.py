@@ -4,8 +4,6 @@ Decoding rows in Python is much slower than scanning them on the server. The row
 are therefore divided into buckets by primary key, and only those with a new checksum are fetched.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from itertools import chain

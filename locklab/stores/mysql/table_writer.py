@@ -4,8 +4,6 @@ A deleted index entry affects gap locks until it is purged, which happens at an 
 So a table that may contain such entries is rebuilt. Otherwise, only the differences are written.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from locklab.stores.mysql.backend import Backend

@@ -7,8 +7,6 @@ Known gap: if SQL generates two UUIDs, the search does not try both ways in whic
 and a program cannot read a creation time from one.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Collection
 

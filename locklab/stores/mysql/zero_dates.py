@@ -5,8 +5,6 @@ mode, but a Python worker cannot send SET. The rest of strict mode stays as it i
 external programs are left alone, because they choose their own mode.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

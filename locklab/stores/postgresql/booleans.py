@@ -10,8 +10,6 @@ changed. For `UPDATE t SET flag = ?, n = ?` with (True, True), it is asked about
     (True, 1)      accepted, so this is sent. Otherwise, the worker would get the original error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 
 from locklab.engine.model.commands import Argv

@@ -4,8 +4,6 @@ Statements are matched by unqualified lower-case names. If two schemas have a ta
 name, a statement is assumed to reach both, and only their common unique keys count.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter, defaultdict
 from collections.abc import Iterable

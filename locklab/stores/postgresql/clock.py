@@ -6,8 +6,6 @@ functions of the same name in the scratch schema, which read the time from sessi
 Known gap: clock_timestamp() returns the statement's start time, even after a lock wait.
 """
 
-from __future__ import annotations
-
 from locklab.engine.model.timestamps import start_s
 from locklab.sql import Statement
 

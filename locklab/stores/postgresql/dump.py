@@ -1,7 +1,5 @@
 """Dump the user's PostgreSQL database as SQL statements with `pg_dump`, which only reads."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Describe the lock that a statement waits for, in terms of the user's rows and keys."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

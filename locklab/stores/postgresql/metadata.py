@@ -5,8 +5,6 @@ do not depend on other workers, so they are not steps in a schedule. They run on
 connection, and the replies are memoized.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import Any, TypeVar
 

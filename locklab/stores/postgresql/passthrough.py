@@ -4,8 +4,6 @@ Server connections are reused across sessions, so the sender's settings are appl
 statement.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ and lives as long. It stops the server when its own input closes, as it does whe
 It imports only the standard library.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

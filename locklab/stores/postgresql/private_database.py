@@ -5,8 +5,6 @@ the user's schema, so even the checker's own connections use the unprivileged ro
 functions provide the few privileged operations that dumps and restores need.
 """
 
-from __future__ import annotations
-
 import itertools
 from contextlib import closing
 from dataclasses import replace

@@ -5,8 +5,6 @@ role must have no write access to existing data, and the server rolls back any s
 that changes the system catalogs beyond the scratch schema.
 """
 
-from __future__ import annotations
-
 import secrets
 
 from locklab.sql import POSTGRESQL, outline

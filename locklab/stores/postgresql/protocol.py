@@ -4,8 +4,6 @@ External programs receive the server's original columns, values, command tags an
 and traces see the same reply in RESP, the Redis protocol, which all stores use.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple

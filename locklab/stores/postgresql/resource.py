@@ -7,8 +7,6 @@ with the server's SQLSTATE. If two statements could interact in a way that no sc
 verdict is "undecided"; see `statement_races`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """A scratch database or schema on the user's PostgreSQL server, and a login confined to it."""
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import sys

@@ -1,7 +1,5 @@
 """Select the statements of a PostgreSQL script that matter in an empty scratch database."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from locklab.sql import Statement

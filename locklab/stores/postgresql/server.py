@@ -4,8 +4,6 @@ The private server is removed with its data when this process exits. PostgreSQL 
 so in that case it runs as "nobody". On Windows, it runs through `pg_ctl.py` for a similar reason.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import importlib.util

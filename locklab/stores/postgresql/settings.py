@@ -1,7 +1,5 @@
 """Interpret the statements that change settings: SET, RESET and set_config()."""
 
-from __future__ import annotations
-
 import functools
 import shlex
 from collections.abc import Iterable, Sequence

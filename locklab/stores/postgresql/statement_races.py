@@ -6,8 +6,6 @@ statements that different workers sent from the same state. A possible race make
 "undecided".
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from itertools import permutations
 

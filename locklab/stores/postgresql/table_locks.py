@@ -5,8 +5,6 @@ that, so reads are normally left out of the history. The snapshot records their 
 the locks are added to the history when a session first requests ACCESS EXCLUSIVE.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from locklab.engine.model.commands import Argv, SqlText, statement_of

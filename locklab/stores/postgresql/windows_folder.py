@@ -5,8 +5,6 @@ it, but only if it has our mark and nothing uses it any more. The mark is a file
 folder's name. Its owner keeps it open, and Windows refuses to rename a file that is open.
 """
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import shutil

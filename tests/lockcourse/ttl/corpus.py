@@ -5,8 +5,6 @@ The files vary in language, unit, separators, extra columns, surrounding text an
     python -m tests.lockcourse.ttl.corpus 400  # parse 400 files and print those that are misread
 """
 
-from __future__ import annotations
-
 import random
 import re
 import sys

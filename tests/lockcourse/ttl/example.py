@@ -5,8 +5,6 @@ Pareto tail, and a few include a pause of several seconds, as from garbage colle
 host. The shape is realistic, but real measurements are always preferable.
 """
 
-from __future__ import annotations
-
 import random
 
 RUNS, SEED = 2_000, 4

@@ -9,8 +9,6 @@ new database, so the oracle does not depend on snapshot and restore either.
 A program named "A2" is the second thread of worker A.
 """
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import sqlite3

@@ -279,7 +279,6 @@ def test_the_module_depends_only_on_redis_py():
         for alias in node.names
     }
     assert modules == {
-        "__future__",
         "secrets",
         "time",
         "collections",

@@ -4,8 +4,6 @@ It shows what an unmodified client, with its own retry settings, does about a lo
 traffic is forwarded unchanged. The proxy assumes one reply per command, so Pub/Sub does not work.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import threading

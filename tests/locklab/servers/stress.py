@@ -4,8 +4,6 @@ This shows that worker functions run unchanged outside the simulation, and how r
 hits a race that the checker finds in a few steps. A run cannot be replayed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import functools

@@ -3,8 +3,6 @@
 It sends its statements through PyMySQL directly, as an independent check of the checker's counts.
 """
 
-from __future__ import annotations
-
 import select
 
 import pymysql

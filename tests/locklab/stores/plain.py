@@ -3,8 +3,6 @@
 Statements bypass the checker, so the results are an independent reference for it.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import time

@@ -1,7 +1,5 @@
 """Direct MariaDB sessions through PyMySQL, with one thread each, that bypass the checker."""
 
-from __future__ import annotations
-
 import re
 import time
 from concurrent.futures import Future, ThreadPoolExecutor

@@ -4,8 +4,6 @@ A program is a list of statements: ("begin",), ("take", 1), ("lock", 1), ("read"
 ("rollback",). The model uses neither the checker nor PostgreSQL.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

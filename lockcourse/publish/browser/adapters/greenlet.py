@@ -5,8 +5,6 @@ the target and waits for a promise, which `web/stacks.mjs` resolves when its tur
 Only one greenlet is ever runnable. Unlike a real one, a suspended greenlet is never collected.
 """
 
-from __future__ import annotations
-
 import contextvars
 import sys
 from collections.abc import Callable

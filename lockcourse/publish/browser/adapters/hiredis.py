@@ -1,7 +1,5 @@
 """`hiredis.Reader` in Python, for RESP2 and RESP3."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

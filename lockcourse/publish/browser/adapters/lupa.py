@@ -5,8 +5,6 @@ Values travel to Lua as source text, and come back as JSON; see `web/bridge.lua`
 another table. Strings are always bytes, and a returned tuple is several values.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

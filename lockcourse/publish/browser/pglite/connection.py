@@ -1,7 +1,5 @@
 """The part of libpq that `Backend` uses, speaking PostgreSQL's protocol to web/pglite.mjs."""
 
-from __future__ import annotations
-
 import functools
 import importlib
 import struct

@@ -5,8 +5,6 @@ exclusive locks on the rows that it had reached. Most rules here cover the cases
 session could notice the difference.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -16,8 +16,6 @@ Every statement is replayed with its original snapshot and sequence values. The 
 locked cannot have changed, so it should give the same reply. If it does not, the answer is refused.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from dataclasses import replace

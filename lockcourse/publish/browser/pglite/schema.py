@@ -3,8 +3,6 @@
 PGlite holds one schema at a time. A `Schema` loads itself again if another has replaced it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import ClassVar, cast
 

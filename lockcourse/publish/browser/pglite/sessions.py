@@ -5,8 +5,6 @@ one. A statement that has to wait runs again, with its original snapshot, after 
 released locks. As on a real server, waiting statements continue in the order of their arrival.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """The PostgreSQL store with `ReplayedSessions` in place of its connections."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from lockcourse.publish.browser.limits import CannotCheck

@@ -1,7 +1,5 @@
 """The committed data of one store, kept in Python. `replay` copies it to PGlite when needed."""
 
-from __future__ import annotations
-
 import functools
 from dataclasses import replace
 from types import SimpleNamespace

@@ -4,8 +4,6 @@ An allowance is how a false "holds" could arise, so each one is narrow. test_all
 program for each, whose verdict gets worse without it.
 """
 
-from __future__ import annotations
-
 import glob
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Compare a final state with the serial runs, under the `Options` that the allowances have set."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from locklab.engine.invariants.effects import SideEffect, add_effects

@@ -11,8 +11,6 @@ the write. The read happens on both sides, so it says nothing about a worker wit
     EVAL <release>
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple

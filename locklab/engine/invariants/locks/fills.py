@@ -15,8 +15,6 @@ A plain write that precedes all of that work, such as `SETEX menu 600 building`,
 It does not end the fill, because it stops no worker that has already missed the entry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 Only a job's *payload* must survive. A queue may give it a new ID, score or time.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple

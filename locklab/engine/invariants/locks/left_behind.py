@@ -12,8 +12,6 @@ Known gap: no error is injected into the work, so a missing `finally` shows only
 throws with the given data.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from locklab.engine.invariants.locks.leases import Lease, lease_spans

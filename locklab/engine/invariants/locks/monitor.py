@@ -1,7 +1,5 @@
 """Apply the `rules` and their `allowances` to each step, and to each final state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial

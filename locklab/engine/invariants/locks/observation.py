@@ -1,7 +1,5 @@
 """Record what the workers of a schedule do, and sort each action by `Placement` for the rules."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from enum import Enum, auto
 from typing import NamedTuple

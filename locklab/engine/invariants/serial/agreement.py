@@ -4,8 +4,6 @@ This only describes what the check found. It has no influence on the verdict, an
 executions that the check has already run.
 """
 
-from __future__ import annotations
-
 from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serial.private_middleware import separate

@@ -5,8 +5,6 @@ a new one, and finishes first. No serial run has that result, because A would ha
 too. Sessions are recognized by their names, so this can only turn "violated" into "undecided".
 """
 
-from __future__ import annotations
-
 from locklab.engine.invariants.name_guesses import is_session
 from locklab.engine.invariants.serial.outcome.endings import sessions_in
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult

@@ -6,8 +6,6 @@ result. The final state does not reveal which is which, so this module tracks wh
 came from during the serial executions. `comparison.references` then verifies these candidates.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple

@@ -9,8 +9,6 @@ key that is named like a queue. Making it early must not introduce a race: it mu
 replies as in the serial execution, and use no changing data outside the queue.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple

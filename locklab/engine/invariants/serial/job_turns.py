@@ -13,8 +13,6 @@ an earlier job cannot make a lost update look serial.
 For jobs that may run in any order, a turn can also end after a claim; see `job_claims`.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple

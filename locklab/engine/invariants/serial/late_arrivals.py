@@ -17,8 +17,6 @@ fault, after a pause across many deadlines, or with a queue worker. Initial data
 has already ended reveals it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

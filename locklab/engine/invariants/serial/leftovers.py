@@ -13,8 +13,6 @@ Known gap: nothing is reported about a row, or about a value that another worker
 replaced by the end.
 """
 
-from __future__ import annotations
-
 import glob
 from collections.abc import Iterable, Iterator, Mapping
 

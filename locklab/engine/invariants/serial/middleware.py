@@ -7,8 +7,6 @@ Without this, such a write keeps the request from being left out of the serial r
 blames the data under the lock. Only a save that changed nothing can lead to "holds".
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

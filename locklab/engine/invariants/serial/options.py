@@ -5,8 +5,6 @@ Runs and experiments are expensive, so all views share those of their *origin*, 
 user's ignore patterns.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Any, NamedTuple

@@ -24,8 +24,6 @@ request that uses up its limit, and any change that such a request makes to an e
 No fault hits a private command.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence

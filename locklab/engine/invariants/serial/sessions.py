@@ -16,8 +16,6 @@ with the same data and responses must meet:
 Known gap: a double click may lose the first message, although Symfony and Django would show both.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 

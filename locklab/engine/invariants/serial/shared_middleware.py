@@ -3,8 +3,6 @@
 `judge` uses this to see whether only that state keeps a schedule from matching a serial run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import chain, filterfalse
 from typing import NamedTuple

@@ -18,8 +18,6 @@ the row's time and the last sync's time are in the same column or key, if the la
 work is repeated rather than skipped.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 from itertools import combinations

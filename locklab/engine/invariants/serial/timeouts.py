@@ -25,8 +25,6 @@ In place of condition 1, the stall alone must get it refused, and it must have d
 change the rows or keys that it would have changed again. A buyer who has paid does not qualify.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Split a value into fixed text and atoms, the parts that may differ between equivalent runs."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Container
 from typing import NamedTuple

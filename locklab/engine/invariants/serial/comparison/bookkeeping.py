@@ -16,8 +16,6 @@ kind of difference must be harmless too:
   flash messages and the time of the last request.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """The differences between a final state and a serial result, as data and as messages."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterator

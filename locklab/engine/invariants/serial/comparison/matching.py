@@ -4,8 +4,6 @@ This is a graph isomorphism problem. A greedy pass solves most instances, and it
 the differences. If it fails, color refinement and backtracking decide whether a pairing exists.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Extract the rows and keys that differ from the initial state, as records with named cells."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Container, Iterator

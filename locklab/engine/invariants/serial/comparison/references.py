@@ -45,8 +45,6 @@ The comparison may rename these two together, but the quantity must match exactl
 {(1, 0): ('#order:', '1')}
 """
 
-from __future__ import annotations
-
 import functools
 import sys
 from collections import defaultdict

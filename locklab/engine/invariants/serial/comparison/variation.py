@@ -1,7 +1,5 @@
 """Vary the ID generators and random seeds, to reveal which values depend on them."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import random

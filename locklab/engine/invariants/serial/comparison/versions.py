@@ -7,8 +7,6 @@ that, but it is harmless, because the key is dead: the workers no longer read it
 Code outside the check may still read it, so this is a reason for "undecided", never for "holds".
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import TYPE_CHECKING

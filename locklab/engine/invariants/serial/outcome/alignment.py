@@ -9,8 +9,6 @@ An anchor is a word that occurs equally often in both lists:
          ^ a gap                             ^ a gap
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence

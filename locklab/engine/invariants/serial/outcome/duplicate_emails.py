@@ -1,7 +1,5 @@
 """Find an email that one recipient gets more often than in every serial run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Establish the facts about one worker of a schedule that the table in `excuses` asks for."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, Request

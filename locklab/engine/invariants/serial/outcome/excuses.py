@@ -27,8 +27,6 @@ The rows use these terms:
   it runs first. For example, B gives up on the lock for a seat that it would have found taken.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import NamedTuple

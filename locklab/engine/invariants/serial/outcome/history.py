@@ -4,8 +4,6 @@ This is a monitor because workers that end in the same way share a node of the r
 replies they received.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import reduce
 from typing import NamedTuple

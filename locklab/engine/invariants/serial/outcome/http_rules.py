@@ -1,7 +1,5 @@
 """Notice that more requests succeed than in any serial run, even if the data is the same."""
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE

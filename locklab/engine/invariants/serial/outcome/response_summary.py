@@ -1,7 +1,5 @@
 """Describe the responses of a schedule beside those of the serial runs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 

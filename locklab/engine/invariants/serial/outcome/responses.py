@@ -25,8 +25,6 @@ Known gap: a line that only a race produces, such as "balance is negative", is i
 it is ignored.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence, Set

@@ -26,8 +26,6 @@ counters needs no more than a retry that does the work, and is not retried at al
 workers use those counters too.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from itertools import combinations

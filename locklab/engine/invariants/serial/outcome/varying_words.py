@@ -30,8 +30,6 @@ repetition. A timestamp and a value that is also in the data never count, becaus
 comparison has stricter rules for them.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Callable, Iterator, Sequence

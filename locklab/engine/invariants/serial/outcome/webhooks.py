@@ -10,8 +10,6 @@ Known gap: this notices only some of the missing `--after` options, and stops lo
 has given one. Whatever the impossible order does then counts as correct.
 """
 
-from __future__ import annotations
-
 from locklab.engine.invariants.serial.comparison.atoms import split
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult
