@@ -47,6 +47,7 @@ COVERED_BY: dict[str, set[str]] = {
     "locklab/skills/": {"guides"},
     "locklab/sql/": {"engine", "stores"},
     "locklab/stores/": {"stores"},
+    "locklab/web/": {"engine", "programs"},
     "tests/lockcourse/checklist/patterns/": {"patterns", "checklist", "contract"},
     "tests/lockcourse/php_listings/": {"course"},
     "tests/notebooks/mutants/": {"workbook"},

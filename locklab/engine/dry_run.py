@@ -32,7 +32,7 @@ from locklab.engine.search.state_space import PASS_TIME, STORE_STATE, StateSpace
 from locklab.engine.soundness import real_clock
 from locklab.engine.soundness.failing_workers import task_doubt
 from locklab.engine.soundness.gaps import find_gaps, with_database_hint
-from locklab.engine.soundness.unserved_requests import describe_unserved
+from locklab.web.responses.unserved_requests import describe_unserved
 
 #: A search allows far fewer steps by default, but does not count reads of constant data.
 _MIN_STEP_LIMIT = 1_000

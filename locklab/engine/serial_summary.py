@@ -38,12 +38,12 @@ from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import differences
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.redaction import describe_ending, masked, names_secret, quoted
-from locklab.engine.model.response import response_in
 from locklab.engine.model.store import Key
 from locklab.engine.model.transitions import stored_names
 from locklab.engine.report import SerialPart
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import StateSpace
+from locklab.web.responses.response import response_in
 
 #: An amount or a count. A longer number may be a Unix time.
 _QUANTITY = re.compile(r"-?[0-9]{1,8}(\.[0-9]+)?")

@@ -9,13 +9,13 @@ from locklab.engine.model.commands import (
     Ended,
     Pending,
 )
-from locklab.engine.model.response import Response
 from locklab.engine.model.verdict import Doubt
 from locklab.programs.capture import time_limited
 from locklab.programs.determinism.random_values import ValueMap
 from locklab.programs.markers import MarkerEvent
 from locklab.programs.produced import Produced
 from locklab.stores.sql_commands import extract_values, without_types
+from locklab.web.responses.response import Response
 
 
 @dataclass(frozen=True, slots=True)

@@ -22,8 +22,8 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import IDLE_END, RETURNED, Ended
 from locklab.engine.model.formatting import shortened
 from locklab.engine.model.redaction import without_secrets
-from locklab.engine.model.response import response_in
 from locklab.engine.model.trace import Step, end_note
+from locklab.web.responses.response import response_in
 
 _MAX_LINES, _MAX_LINES_WITH_LOCK = 20, 25
 #: The steps get this many lines even if the text leaves fewer, as on a narrow terminal.

@@ -12,8 +12,8 @@ from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
 from locklab.engine.model.commands import RAISED, Ended
 from locklab.engine.model.exchanges import Exchange
 from locklab.engine.model.formatting import apply_display_names
-from locklab.engine.model.response import response_in
 from locklab.engine.model.trace import Trace
+from locklab.web.responses.response import response_in
 
 
 class FatalRefusal(NamedTuple):

@@ -9,12 +9,12 @@ from locklab.engine.invariants.serial.outcome.conflicts import (
     DUPLICATE_KEY,
     is_caused_by,
 )
-from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model.commands import RAISED, Ended
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.sql_errors import SqlError
 from locklab.engine.model.trace import Trace
 from locklab.sql import POSTGRESQL
+from locklab.web.responses.summary import responses_in
 
 _IN_FAILED_TRANSACTION = "25P02"
 

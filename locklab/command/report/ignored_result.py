@@ -17,11 +17,11 @@ from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.model.commands import READ_STEP_DONE, Ended
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.formatting import apply_display_names
-from locklab.engine.model.response import response_in
 from locklab.engine.model.store import without_database
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.violations import Breach
+from locklab.web.responses.response import response_in
 
 
 class IgnoredResult(NamedTuple):

@@ -14,11 +14,11 @@ from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.locks import locks_in, overwritten_locks, uses_of
 from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.invariants.locks.work import key_name
-from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import duration
 from locklab.engine.model.trace import Trace
 from locklab.engine.report import GAVE_UP, HOLDS, Exploration
+from locklab.web.responses.summary import responses_in
 
 _STEP_NUMBER = re.compile(r" \(step \d+\)")
 _CHOICE = "If a rare overlap is tolerable, use --check correct-lock --pauses 0."

@@ -22,7 +22,6 @@ from locklab.command.report.races import (
     unwrap_exists,
 )
 from locklab.engine.invariants.effects import SideEffect
-from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model.redis_calls import Action
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace, step_of
@@ -33,6 +32,7 @@ from locklab.stores.http_stub import HttpRequest
 from locklab.stores.postgresql.settings import uses_one_snapshot
 from locklab.stores.sql_commands import decode_session_settings
 from locklab.stores.transactions import in_transaction_after
+from locklab.web.responses.summary import responses_in
 
 _BOUNDS = {"<": "upper", "<=": "upper", ">": "lower", ">=": "lower"}
 _STRUCTURE = frozenset(",[{")

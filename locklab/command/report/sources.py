@@ -9,13 +9,13 @@ from itertools import pairwise, takewhile
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model.formatting import shortened
 from locklab.engine.model.trace import Trace
 from locklab.engine.runtime import time_limit
 from locklab.programs.call_stacks import Frame, Stack, capture, capture_exception
 from locklab.programs.web.request_worker import RequestWorker
 from locklab.programs.worker import ExternalWorker
+from locklab.web.responses.summary import responses_in
 
 _CAPTURE_LIMIT_S, _EXCEPTION_LIMIT_S = 60, 30
 _MAX_CODE_LENGTH = 160

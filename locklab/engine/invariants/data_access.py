@@ -13,9 +13,9 @@ from locklab.engine.invariants.serial.comparison.records import Record, delta
 from locklab.engine.invariants.serial.serializability import SoloRun
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import scan
-from locklab.engine.model.response import response_in
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.transitions import Transition
+from locklab.web.responses.response import response_in
 
 
 class Write(NamedTuple):

@@ -4,9 +4,9 @@ schedule      the steps of a schedule, and their text notation
 commands      a worker's pending operation: a command, a wait or its final outcome
 emails        recognizes the emails that a program logs or prints
 events        what a worker reports, such as entering a critical section
-response      an HTTP response, as the result of a worker
 store         the interface of a store, and the contents of its snapshots
 external      the interface of an external program, such as a PHP script
+extension     how the engine gets what it must not import, such as the rules for the web
 adapter       defaults for the members that users' own stores and programs lack
 contents      comparing and searching contents without visiting every row
 transitions   the effects of one step on the workers and the stores
@@ -19,10 +19,6 @@ reasons       the code and the sentences of each reason for "undecided"
 doubts        which of several doubts are worth reporting
 leftovers     what a refused worker has left behind, and the words for it
 timestamps    lease deadlines that are stored as values instead of TTLs
-symfony_entries the times that Symfony Cache packs into an entry
-session_keys  the keys in which two stored sessions differ
-saved_session the flash messages and the data that a request has stored in its session
-middleware    the state of a framework's middleware, and which of it a search leaves out
 value_guesses the guesses that recognize a generated value by its shape
 shapes        masks that decide whether two commands are the same, apart from their values
 start_time    the choice of a start time that suits the initial data

@@ -7,10 +7,10 @@ from typing import Any, NamedTuple, Protocol, TypeGuard
 
 from locklab.engine.model.causes import Cause
 from locklab.engine.model.commands import Command
-from locklab.engine.model.middleware import Middleware, Recording, Separation
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.web.middleware.separation import Middleware, Recording, Separation
 
 
 class Occasion(NamedTuple):

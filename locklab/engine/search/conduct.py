@@ -16,9 +16,9 @@ from typing import NamedTuple, Self
 
 from locklab.engine.model.commands import Ended, Pending
 from locklab.engine.model.events import Event, Output
-from locklab.engine.model.response import response_in
 from locklab.engine.runtime.process import Process
 from locklab.engine.search.reply_tree import Node
+from locklab.web.responses.response import response_in
 
 type Mask = Callable[[str], str]
 

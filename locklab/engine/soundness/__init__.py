@@ -18,7 +18,6 @@ The probes are heuristics: finding no doubt proves nothing beyond the bounds of 
     gaps               lists the next two, and unused databases and the limits of stubs
     rejected_commands  commands that a server rejected as unknown or malformed
     unsimulated        real servers and files that an external program used
-    unserved_requests  requests that never reach the code under test
     leftover_jobs      jobs that idle workers leave in a queue, for the report
     unbounded_retries  retry loops that prevent a search from finishing
 """

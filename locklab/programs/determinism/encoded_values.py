@@ -10,7 +10,7 @@ import re
 import struct
 from datetime import datetime
 
-from locklab.engine.model.symfony_entries import with_readable_times
+from locklab.web.frameworks.symfony_entries import with_readable_times
 
 _CONTROL_CHARACTER = re.compile(rb"[\x01-\x08\x0e-\x1f\x7f]")
 #: The standard or the URL-safe alphabet. Shorter random strings may decode to text by chance.

@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urljoin, urlsplit
 
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.response import likely_cause
 from locklab.programs.laravel.login import Login
 from locklab.programs.web.application import Application
 from locklab.programs.web.exchange import RawResponse
@@ -24,6 +23,7 @@ from locklab.programs.web.server_run import ServerRun
 from locklab.programs.web.session import SAFE_METHODS, Session, path_of
 from locklab.programs.web.session_files import take_session_files
 from locklab.programs.web.syntax import HOST, Request, parse_request
+from locklab.web.responses.response import likely_cause
 
 _MAX_REDIRECTS = 10
 _REDIRECTS, _REDIRECTS_WITH_BODY = (301, 302, 303, 307, 308), (307, 308)

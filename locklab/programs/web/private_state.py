@@ -8,11 +8,11 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from locklab.engine.invariants.serial.private_middleware import signature_of, uses_state
 from locklab.engine.model.commands import Command
-from locklab.engine.model.middleware import Middleware, Recording, Signature
-from locklab.engine.model.saved_session import SavedSession
 from locklab.programs.web.session_use import SessionUse, renewed
+from locklab.web.middleware.private_middleware import signature_of, uses_state
+from locklab.web.middleware.saved_session import SavedSession
+from locklab.web.middleware.separation import Middleware, Recording, Signature
 
 #: These match the files of a call stack, one on each line, innermost first.
 _SENDERS = {

@@ -3,10 +3,10 @@
 import os
 from urllib.parse import quote
 
-from locklab.engine.model.response import Response
 from locklab.programs.determinism.random_values import ValueMap
 from locklab.programs.web.exchange import RawResponse
 from locklab.programs.web.server_run import ServerRun
+from locklab.web.responses.response import Response
 
 
 def result_of(raw: RawResponse, run: ServerRun, value_map: ValueMap) -> Response:

@@ -5,15 +5,15 @@ import math
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from locklab.engine.invariants.serial.private_middleware import uses_state
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command, Pending, Reply
-from locklab.engine.model.middleware import READS, Recording
-from locklab.engine.model.response import Response
-from locklab.engine.model.saved_session import SavedSession
 from locklab.engine.model.timestamps import DAY_S
 from locklab.engine.search.time_experiments import postponed
 from locklab.stores.sql_commands import extract_values
+from locklab.web.middleware.private_middleware import uses_state
+from locklab.web.middleware.saved_session import SavedSession
+from locklab.web.middleware.separation import READS, Recording
+from locklab.web.responses.response import Response
 
 _WRITES = {"SET", "SETEX", "PSETEX", "UPDATE", "INSERT"}
 

@@ -10,10 +10,10 @@ from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
 from locklab.engine.model.commands import RETURNED, Ended
 from locklab.engine.model.redaction import describe_ending
-from locklab.engine.model.response import Response
 from locklab.engine.program import Program
 from locklab.engine.serial_summary import summarize_serial_runs
 from locklab.stores import mariadb, sqlite
+from locklab.web.responses.response import Response
 
 needs_php = pytest.mark.needs("php")
 

@@ -17,9 +17,9 @@ from locklab.command.report.terminal import Style
 from locklab.command.result import render_replay
 from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.model.exchanges import exchanges
-from locklab.engine.model.response import Response
 from locklab.engine.report import HOLDS
 from locklab.stores import mariadb, postgres, sqlite
+from locklab.web.responses.response import Response
 
 pytestmark = pytest.mark.slow(portable=True)
 

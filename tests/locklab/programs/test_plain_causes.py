@@ -7,8 +7,8 @@ import pytest
 from locklab import explore, one_effect_per_key, replay, serializable_outcome
 from locklab.command.report.advice import Advice
 from locklab.command.report.diagnosis import diagnose
-from locklab.engine.model.response import Response
 from locklab.stores import mariadb, sqlite
+from locklab.web.responses.response import Response
 
 HOLDS = "holds within bounds"
 

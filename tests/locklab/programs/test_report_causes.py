@@ -12,8 +12,8 @@ from locklab.command.report.folding import essential_steps
 from locklab.command.report.races import operations
 from locklab.command.result import render_replay
 from locklab.engine.invariants.locks.findings import Flaw
-from locklab.engine.model.response import Response
 from locklab.stores import mariadb
+from locklab.web.responses.response import Response
 from tests.locklab.engine.invariants.locks.workers import acquire, release, wait
 
 pytestmark = pytest.mark.slow(portable=True)

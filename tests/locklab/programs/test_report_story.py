@@ -9,11 +9,11 @@ from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
 from locklab.engine.bounded_search import BoundedSearch
-from locklab.engine.invariants.serial.outcome.response_summary import compare_responses
-from locklab.engine.model.response import Response
 from locklab.engine.progress import ProgressDisplay
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.stores import sqlite
+from locklab.web.responses.response import Response
+from locklab.web.responses.summary import compare_responses
 from tests.locklab.engine.invariants.locks.test_correct_lock import (
     BROKEN,
     locked,

@@ -11,12 +11,6 @@ cache_entries    recognizes a cache entry by experiment, and tells whether it is
 late_arrivals    keeps a worker from being moved to before a deadline that it started after
 time_order       finds stored times that have swapped places, so that a later run skips work
 timeouts         recognizes a worker that has been timed out, which may be intended
-expired_sessions recognizes a request that has replaced its expired session
-middleware       recognizes the session and the throttle of a request that was refused
-private_middleware  finds the session and the throttle by call stack, and tests what they carry
-shared_middleware   leaves their state out of one comparison
-sessions         compares a stored session by its lasting data and its surviving flash message
-late_logins      starts a request at a later time, from a user who is still logged in
 leftovers        finds what a refused worker leaves behind, which the user must judge
 uncompared       lists the stored data that a pass could not see
 agreement        records which tables and keys agree with a serial execution, for the report

@@ -6,10 +6,10 @@ executions that the check has already run.
 
 from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
-from locklab.engine.invariants.serial.private_middleware import separate
 from locklab.engine.invariants.serial.serializability import SerialExecutions, closest_differences
-from locklab.engine.invariants.serial.shared_middleware import Scope
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.web.middleware.private_middleware import separate
+from locklab.web.middleware.shared_middleware import Scope
 
 #: These doubts arise only once the data has matched a serial execution.
 _DATA_MATCHED = {

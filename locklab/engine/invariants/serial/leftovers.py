@@ -32,10 +32,10 @@ from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.leftovers import Action, Cause, Leftover
-from locklab.engine.model.response import response_in
 from locklab.engine.model.store import without_database
 from locklab.engine.model.transitions import matches
 from locklab.engine.search.findings import Findings
+from locklab.web.responses.response import response_in
 
 
 def find_leftovers(

@@ -5,8 +5,8 @@ import time
 import pytest
 
 from locklab import assert_holds, explore, serializable_outcome
-from locklab.engine.model.response import Response
 from locklab.stores import sqlite
+from locklab.web.responses.response import Response
 
 
 def one_session(lab):

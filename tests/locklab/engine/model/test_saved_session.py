@@ -6,8 +6,8 @@ import json
 import pytest
 
 from locklab import explore, serializable_outcome
-from locklab.engine.model.response import Response
-from locklab.engine.model.saved_session import SavedSession
+from locklab.web.middleware.saved_session import SavedSession
+from locklab.web.responses.response import Response
 
 
 def laravel(flashed=(), page="/form", **values):

@@ -6,7 +6,7 @@ import zlib
 
 import pytest
 
-from locklab.engine.model.session_keys import differing_keys
+from locklab.web.middleware.session_keys import differing_keys
 
 PHP = 'a:2:{s:4:"cart";a:1:{s:4:"thé";i:1;}s:4:"user";s:3:"a;}";}', 'a:1:{s:4:"user";N;}'
 JSON = '{"cart": {"thé": 1}, "user": true}', '{"user": 1}'

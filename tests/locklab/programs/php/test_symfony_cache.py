@@ -6,8 +6,8 @@ import time
 import pytest
 
 from locklab import explore, replay, request, serializable, serializable_outcome
-from locklab.engine.model.symfony_entries import with_readable_times
 from locklab.programs.php.symfony_cache import is_stampede_lock
+from locklab.web.frameworks.symfony_entries import with_readable_times
 
 REGISTRY = r"<?php namespace Symfony\Component\Cache; $files = ['RedisAdapter.php'];"
 #: The price 30, computed in 1 ms at the start time and kept for an hour.

@@ -2,8 +2,8 @@
 
 import pytest
 
-from locklab.engine.model.middleware import Middleware
 from locklab.programs.web.private_state import sender_of
+from locklab.web.middleware.separation import Middleware
 
 LARAVEL = "/app/vendor/laravel/framework/src/Illuminate"
 REDIS = f"{LARAVEL}/Redis/Connections/Connection.php"

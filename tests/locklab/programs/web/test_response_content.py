@@ -10,8 +10,8 @@ import pytest
 
 from locklab import explore, serializable_outcome
 from locklab.engine.invariants.serial.outcome.alignment import replacements
-from locklab.engine.model.response import Response
 from locklab.stores import sqlite
+from locklab.web.responses.response import Response
 
 pytestmark = pytest.mark.slow(portable=True)
 

@@ -7,9 +7,9 @@ import pytest
 from locklab import LabkitError, explore, serializable_outcome
 from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
-from locklab.engine.invariants.serial.outcome.response_summary import compare_responses
-from locklab.engine.model.response import Response
 from locklab.stores import sqlite
+from locklab.web.responses.response import Response
+from locklab.web.responses.summary import compare_responses
 
 pytestmark = pytest.mark.slow(portable=True)
 

@@ -6,7 +6,7 @@ import pytest
 
 from locklab import explore, serializable_outcome
 from locklab.__main__ import main
-from locklab.engine.model.response import Response
+from locklab.web.responses.response import Response
 
 CONNECT = '<?php $r = new Redis(); $r->connect(getenv("REDIS_HOST"), (int) getenv("REDIS_PORT"));'
 needs_php = pytest.mark.needs("php", "virtual-time")

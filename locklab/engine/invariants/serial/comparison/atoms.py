@@ -4,9 +4,9 @@ import functools
 from collections.abc import Container
 from typing import NamedTuple
 
-from locklab.engine.model.symfony_entries import EntryText
 from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
 from locklab.engine.model.value_guesses import ATOM
+from locklab.web.frameworks.symfony_entries import EntryText
 
 DATE, DAY, TOKEN, NUMBER = "date", "day", "token", "number"
 #: How many ms Symfony Cache took to compute an entry. A pause lengthens it as it delays a time.

@@ -12,7 +12,7 @@ from locklab.engine.invariants.serial.net_changes import values_by_location
 from locklab.engine.model.contents import differences
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.engine.model.store import Contents, Key, Stream, in_database, split_database
-from locklab.engine.model.symfony_entries import EntryText, read_entry
+from locklab.web.frameworks.symfony_entries import EntryText, read_entry
 
 _DIGEST_SIZES = 16, 20, 32, 64  # in bytes: UUID or MD5, SHA-1, SHA-256 and SHA-512
 

@@ -12,8 +12,8 @@ from locklab.engine.invariants.serial.outcome.endings import (
 from locklab.engine.invariants.serial.outcome.history import is_within
 from locklab.engine.invariants.serial.serializability import SerialResult, SoloRun
 from locklab.engine.model.commands import RETURNED, Ended
-from locklab.engine.model.response import response_in
 from locklab.engine.model.value_guesses import IN_MESSAGE
+from locklab.web.responses.response import response_in
 
 _READS = {"SELECT", "GET", "MGET", "HGET", "HMGET", "HGETALL", "LRANGE", "SMEMBERS"}
 

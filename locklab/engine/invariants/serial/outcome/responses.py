@@ -35,8 +35,8 @@ from locklab.engine.model.commands import Ended
 from locklab.engine.model.emails import parse_emails
 from locklab.engine.model.log import CAPTURED_EMAILS, SERVER_OUTPUT, Log
 from locklab.engine.model.option_names import option
-from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.web.responses.response import response_in
 
 #: How each worker ended, in one schedule or serial run.
 Endings = Mapping[str, Ended]

@@ -6,8 +6,8 @@ import pytest
 
 from locklab import correct_lock, explore, replay, serializable_outcome
 from locklab.command.report.diagnosis import diagnose
-from locklab.engine.model.response import Response
 from locklab.engine.model.verdict import Reason, Verdict
+from locklab.web.responses.response import Response
 from tests.locklab.engine.invariants.locks.workers import (
     correct,
     count,

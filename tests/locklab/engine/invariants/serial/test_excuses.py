@@ -9,8 +9,8 @@ import pytest
 from locklab import explore, serializable, serializable_outcome
 from locklab.engine.invariants.serial.outcome.excuses import as_markdown
 from locklab.engine.model.commands import FailedAfterResponse
-from locklab.engine.model.response import Response
 from locklab.stores import sqlite
+from locklab.web.responses.response import Response
 
 HOLDS = "holds within bounds"
 CREATED, TAKEN = Response(201), Response(422, body="The name has already been taken.")

@@ -3,8 +3,8 @@
 import pytest
 
 from locklab import replay, serializable, serializable_outcome
-from locklab.engine.model.response import Response
 from locklab.stores import sqlite
+from locklab.web.responses.response import Response
 
 pytestmark = pytest.mark.slow(portable=True)
 

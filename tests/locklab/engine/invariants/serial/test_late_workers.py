@@ -3,7 +3,7 @@
 import pytest
 
 from locklab import explore, serializable_outcome
-from locklab.engine.model.response import Response
+from locklab.web.responses.response import Response
 
 HOLDS = "holds within bounds"
 OK, TOO_MANY = Response(200), Response(429)

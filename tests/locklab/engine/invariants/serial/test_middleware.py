@@ -7,10 +7,10 @@ import re
 import pytest
 
 from locklab import explore, serializable_outcome
-from locklab.engine.model.response import Response
 from locklab.engine.model.verdict import Reason
 from locklab.engine.report import HOLDS, VIOLATED
 from locklab.stores import sqlite
+from locklab.web.responses.response import Response
 from tests.locklab.engine.invariants.serial.test_leftovers import locked
 
 

@@ -3,8 +3,8 @@
 import pytest
 
 from locklab import correct_lock, explore, replay, serializable_outcome
-from locklab.engine.model.response import Response
 from locklab.stores import sqlite
+from locklab.web.responses.response import Response
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
 
 HOLDS = "holds within bounds"

@@ -6,12 +6,12 @@ from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE
 from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.invariants.serial.outcome.excuses import OMISSION, judge
-from locklab.engine.invariants.serial.outcome.response_summary import (
+from locklab.engine.invariants.serial.serializability import SoloRun, matching_results
+from locklab.web.responses.response import SESSION, Response, response_in
+from locklab.web.responses.summary import (
     compare_responses,
     responses_in,
 )
-from locklab.engine.invariants.serial.serializability import SoloRun, matching_results
-from locklab.engine.model.response import SESSION, Response, response_in
 
 
 def excess_successes(baseline: Baseline, final: FinalState) -> str | None:

@@ -8,8 +8,8 @@ too. Sessions are recognized by their names, so this can only turn "violated" in
 from locklab.engine.invariants.name_guesses import is_session
 from locklab.engine.invariants.serial.outcome.endings import sessions_in
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult
-from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.web.responses.response import response_in
 
 _DIFFERENCE = "a session expired during a pause, and a request then started a new one"
 _HINT = (

@@ -36,13 +36,10 @@ from locklab.engine.invariants.serial.comparison.records import Kind as RecordKi
 from locklab.engine.invariants.serial.comparison.records import Record, records_of
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
-from locklab.engine.invariants.serial.sessions import may_outdate_message
 from locklab.engine.model.commands import Command
 from locklab.engine.model.external import external_programs, has_request
 from locklab.engine.model.formatting import apply_display_names
-from locklab.engine.model.middleware import READS, Middleware, Recording, Separation, Signature
 from locklab.engine.model.option_names import option
-from locklab.engine.model.response import response_in
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.timestamps import as_text, dates, start_s
 from locklab.engine.model.trace import Trace, step_of
@@ -50,6 +47,9 @@ from locklab.engine.model.transitions import Transition, stored_names, touched_n
 from locklab.engine.search.conduct import Conduct
 from locklab.engine.search.state_space import StateSpace
 from locklab.sql.tokens import Kind
+from locklab.web.middleware.separation import READS, Middleware, Recording, Separation, Signature
+from locklab.web.middleware.sessions import may_outdate_message
+from locklab.web.responses.response import response_in
 
 #: A session's ID has at least 26 characters, and a hashed key of the throttle at least 32.
 _NAME = re.compile(rb"[\w:.|-]{20,}")

@@ -11,7 +11,7 @@ from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for_key
 from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE
 from locklab.engine.invariants.serial.outcome.history import History, is_within
-from locklab.engine.model.middleware import Middleware, Recording
+from locklab.web.middleware.separation import Middleware, Recording
 
 
 class Scope(NamedTuple):

@@ -19,9 +19,9 @@ from locklab.engine.invariants.serial.serializability import SerialExecutions, S
 from locklab.engine.model import resp
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.external import external_programs
-from locklab.engine.model.response import Response, describe_clock, likely_cause, response_in
 from locklab.engine.model.verdict import Reason
 from locklab.engine.search.state_space import StateSpace
+from locklab.web.responses.response import Response, describe_clock, likely_cause, response_in
 
 _NOT_ROUTED = {404, 405, 419}
 _NOT_ACCEPTED = {400, 401, 403, 415, 422}

@@ -10,9 +10,9 @@ from locklab.engine.model.formatting import (
     common_prefix_length,
     strip_terminal_codes,
 )
-from locklab.engine.model.response import BODY, FIELD, Response, is_hidden, response_in
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.value_guesses import IN_MESSAGE
+from locklab.web.responses.response import BODY, FIELD, Response, is_hidden, response_in
 
 #: Responses by worker. Those of a serial run are in its order.
 Responses = Mapping[str, Response]

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
-from locklab.engine.model.session_keys import is_encrypted, read_django_messages, read_session
+from locklab.web.middleware.session_keys import is_encrypted, read_django_messages, read_session
 
 #: Laravel and Symfony maintain these keys in every request.
 _HOUSEKEEPING = "_flash", "_previous", "_sf2_meta"

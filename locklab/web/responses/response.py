@@ -19,11 +19,11 @@ from urllib.parse import unquote
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.formatting import apply_display_names, shortened, strip_terminal_codes
 from locklab.engine.model.option_names import has_flag, option
-from locklab.engine.model.saved_session import SavedSession
-from locklab.engine.model.session_keys import read_django_messages
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.timestamps import start_s
 from locklab.engine.model.value_guesses import IN_MESSAGE
+from locklab.web.middleware.saved_session import SavedSession
+from locklab.web.middleware.session_keys import read_django_messages
 
 _ORIGIN = re.compile(r"https?://(?:127\.0\.0\.1|localhost)(?::\d+)?")
 _MAX_VISIBLE, _MAX_EXTRACT = 500_000, 120

@@ -28,8 +28,8 @@ from locklab.engine.invariants.serial.outcome.history import History, is_within
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.formatting import format_value
-from locklab.engine.model.session_keys import KeyChange, differing_keys
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.web.middleware.session_keys import KeyChange, differing_keys
 
 #: The lengths in PHP's serialize(), which change with anything that is added.
 _LENGTH = re.compile(r"\b[asO]:\d+:")

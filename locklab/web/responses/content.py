@@ -29,11 +29,12 @@ from locklab.engine.invariants.serial.comparison.atoms import TOKEN, split
 from locklab.engine.invariants.serial.comparison.differences import SERIALLY
 from locklab.engine.invariants.serial.comparison.ignored import Ignored
 from locklab.engine.invariants.serial.outcome.data_check import Explanation
-from locklab.engine.invariants.serial.outcome.varying_words import VaryingWords
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.formatting import excerpt, strip_terminal_codes
 from locklab.engine.model.option_names import option
-from locklab.engine.model.response import (
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.model.violations import Breach, Violation
+from locklab.web.responses.response import (
     FIELD,
     KEY_ORDER,
     SESSION,
@@ -41,8 +42,7 @@ from locklab.engine.model.response import (
     is_hidden,
     response_in,
 )
-from locklab.engine.model.verdict import Doubt, Reason
-from locklab.engine.model.violations import Breach, Violation
+from locklab.web.responses.varying_words import VaryingWords
 
 Finding = str | Doubt | None
 #: Adds actual and expected outputs to the comparison, if one renaming still fits everything.

@@ -43,8 +43,8 @@ from locklab.engine.invariants.serial.serializability import (
     SerialExecutions,
     SoloRun,
 )
-from locklab.engine.model.response import response_in
 from locklab.engine.model.timestamps import find_timestamps
+from locklab.web.responses.response import response_in
 
 #: A time of day, a decimal, a run of the characters of Base64 and URLs, or a separator.
 _WORD = re.compile(r"\d+(?::\d+)+|\d+\.\d+|[\w+/=%-]+|.", re.DOTALL)

@@ -24,12 +24,12 @@ from locklab.engine.model.commands import Ended
 from locklab.engine.model.contents import differences
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.formatting import apply_display_names, format_value
-from locklab.engine.model.middleware import Separation
-from locklab.engine.model.response import response_in
-from locklab.engine.model.saved_session import SavedSession
-from locklab.engine.model.session_keys import read_session
 from locklab.engine.model.store import Key
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.web.middleware.saved_session import SavedSession
+from locklab.web.middleware.separation import Separation
+from locklab.web.middleware.session_keys import read_session
+from locklab.web.responses.response import response_in
 
 #: No report shows this. It keeps the finding about the payloads, which names the keys that differ.
 SESSIONS_DIFFER = Doubt(Reason.BOOKKEEPING_DIFFERS, {"data": "sessions", "difference": "contents"})
