@@ -34,6 +34,7 @@ from locklab.engine.invariants.serial.outcome.conflicts import (
 from locklab.engine.invariants.serial.outcome.history import is_within
 from locklab.engine.invariants.serial.serializability import RunsByOrder, SerialExecutions, SoloRun
 from locklab.engine.model import resp
+from locklab.engine.model.answer import answer_in
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import differences
 from locklab.engine.model.errors import LabkitError
@@ -43,7 +44,6 @@ from locklab.engine.model.transitions import stored_names
 from locklab.engine.report import SerialPart
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import StateSpace
-from locklab.web.responses.response import response_in
 
 #: An amount or a count. A longer number may be a Unix time.
 _QUANTITY = re.compile(r"-?[0-9]{1,8}(\.[0-9]+)?")
@@ -100,8 +100,8 @@ def _masked_numbers(run: SoloRun) -> set[str]:
     One that it exchanges with a key or column such as "pin" is a secret, even if it is fixed.
     """
     operations = [str(effect.operation) for effect in add_effects((), run.events)]
-    response = response_in(run.ended)
-    result = [response.extract] if response else [str(run.ended), *run.ended.printed[-1:]]
+    answer = answer_in(run.ended)
+    result = [answer.extract] if answer else [str(run.ended), *run.ended.printed[-1:]]
     text = " ".join([*result, *operations])
     numbers = set(_LONG_NUMBER.findall(text))
     for step in run.steps if numbers else ():

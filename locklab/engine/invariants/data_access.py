@@ -11,11 +11,11 @@ from locklab.engine.invariants.locks.leases import writes_if_absent
 from locklab.engine.invariants.ownership import delivered_replies
 from locklab.engine.invariants.serial.comparison.records import Record, delta
 from locklab.engine.invariants.serial.serializability import SoloRun
+from locklab.engine.model.answer import answer_in
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import scan
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.transitions import Transition
-from locklab.web.responses.response import response_in
 
 
 class Write(NamedTuple):
@@ -91,7 +91,7 @@ class DataAccess:
     def record_solo_run(self, run: SoloRun, start: Contents, end: Contents) -> None:
         self.solo_writes.append(list(writes_between(start, end)))
         self.solo_output.append(run.ended.output)
-        self.has_requests |= response_in(run.ended) is not None
+        self.has_requests |= answer_in(run.ended) is not None
         for step in run.steps:
             self.solo_end_ms = max(self.solo_end_ms, step.at_ms)
             self._touched_alone.update(

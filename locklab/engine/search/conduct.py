@@ -8,17 +8,17 @@ four parts, and an experiment names what it ignores:
 * `shape` keeps what matters of a command, and `mask` what matters of any other text; see `shapes`.
 * `_replace` drops a whole part, as in `conduct._replace(commands=())`.
 
-Notes and logs are no part of it, and neither are the headers of a response.
+Notes and logs are no part of it, and neither is what a user does not see of an answer.
 """
 
 from collections.abc import Callable, Hashable, Iterable
 from typing import NamedTuple, Self
 
+from locklab.engine.model.answer import answer_in
 from locklab.engine.model.commands import Ended, Pending
 from locklab.engine.model.events import Event, Output
 from locklab.engine.runtime.process import Process
 from locklab.engine.search.reply_tree import Node
-from locklab.web.responses.response import response_in
 
 type Mask = Callable[[str], str]
 
@@ -28,7 +28,7 @@ class Result(NamedTuple):
 
     Attributes:
         status: the kind of ending, which keeps the numbers that tell success from failure.
-        text: its value and what it has printed, or what its response shows.
+        text: its value and what it has printed, or what its answer shows.
     """
 
     status: str = ""
@@ -36,8 +36,8 @@ class Result(NamedTuple):
 
     @classmethod
     def of(cls, ended: Ended, mask: Mask) -> Self:
-        if response := response_in(ended):
-            return cls(f"{response.status} {mask(response.location)}", mask(response.content))
+        if answer := answer_in(ended):
+            return cls(answer.headline(mask), mask(answer.content))
         is_zero = isinstance(ended.value, int) and not ended.value  # as a count of changed rows
         status = f"{ended.how} 0" if is_zero else ended.how
         return cls(status, mask("\n".join([str(ended), *ended.printed])))

@@ -53,7 +53,7 @@ def _was_sent_back(baseline: Baseline, final: FinalState, worker: str) -> bool:
     `excuses` then judges its response.
     """
     evidence, success = Evidence(baseline, final, worker), _success_of(baseline, worker)
-    ours = evidence.response
+    ours = response_in(evidence.ended)
     if not (ours and success and ours.location):
         return False
     # A wait for a row lock is no conflict, so such a loser looks like a request that took another

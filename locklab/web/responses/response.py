@@ -2,7 +2,7 @@
 
 Its *parts* are compared with those of a serial run: the target of a redirect, the whole body or
 each of its JSON fields, each header and cookie, and the session file.
-See `outcome.response_content`.
+See `content`.
 """
 
 import base64
@@ -10,12 +10,15 @@ import functools
 import json
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from html.parser import HTMLParser
 from typing import Any
 from urllib.parse import unquote
 
+from locklab.engine.invariants.name_guesses import is_login_page
+from locklab.engine.model import redaction
+from locklab.engine.model.answer import Answer
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.formatting import apply_display_names, shortened, strip_terminal_codes
 from locklab.engine.model.option_names import has_flag, option
@@ -40,17 +43,18 @@ _ENCODED_JSON = re.compile(r"eyJ[\w-]+={0,2}"), re.compile(r"eyJ[A-Za-z0-9+/]+={
 _NO_DATA = re.compile(r'((\[\d+\] )*(null|true|false|\[\]|\{\}|"")(, )?)*')
 #: Where frameworks put the explanation in a JSON error.
 _MESSAGE_FIELDS = ("message", "detail", "error", "title")
+#: The refusals that tell a client to retry, if necessary after reloading.
+RETRY_STATUSES = 408, 409, 412, 423, 425, 429, 503
+_NO_SESSION = 401, 419  # Laravel answers 419 if a form's token is not in the session
 
 
 @dataclass(frozen=True, repr=False)
-class Response:
+class Response(Answer):
     """A response in a form that can be compared.
 
     Attributes:
         location: the target of a redirect.
         body: the text that a user sees.
-        output: the `output` option, which says how the parts are compared.
-        extract: the part of the body that messages quote.
         log: after a failure, the last lines that the server printed.
         parts: the name and text of each part. By default, they are `location` and `body`.
         saved_session: what the request has stored in its session, unless that is a file.
@@ -114,18 +118,22 @@ class Response:
 
     @property
     def status_and_target(self) -> str:
-        target = apply_display_names(self.location)
-        return f"{self.status} to {target}" if target else str(self.status)
+        return self.headline()
+
+    def headline(self, mask: Callable[[str], str] = apply_display_names) -> str:
+        return f"{self.status} to {mask(self.location)}" if self.location else str(self.status)
 
     @property
     def content(self) -> str:
-        """What a user sees besides the status."""
         seen = f"{self.location} {self.body} {self.flash}"
         return "" if self.output == "ignore" else seen.strip()
 
     @property
     def flash(self) -> str:
         return self.saved_session.flash if self.saved_session else ""
+
+    def may_pass_for(self, success: Response) -> bool:
+        return self.status == success.status and not self.has_other_flash(success)
 
     def has_other_flash(self, usual: Response) -> bool:
         """Whether the next page shows a refusal, and not the message of the `usual` response."""
@@ -174,18 +182,21 @@ class Response:
 
     @property
     def is_refusal(self) -> bool:
-        """Whether the application has deliberately told the client that it did not do the work."""
         return 400 <= self.status < 500 or self.status == 503
 
     @property
     def is_failure(self) -> bool:
         return self.status >= 500 and not self.is_refusal
 
-    def resembles(self, other: Response) -> bool:
-        """Whether both have the same message, such as "booked", whatever their values.
+    @property
+    def invites_retry(self) -> bool:
+        return self.status in RETRY_STATUSES
 
-        This tells a success from a refusal. It never shows that a response is right.
-        """
+    @property
+    def asks_to_log_in(self) -> bool:
+        return self.status in _NO_SESSION or is_login_page(self.location)
+
+    def resembles(self, other: Response) -> bool:
         return self.status == other.status and self._message == other._message
 
     @functools.cached_property
@@ -196,11 +207,15 @@ class Response:
         """The status, with the target of a redirect or an extract of the body."""
         is_json = self.extract.startswith(("{", "["))
         extract = self.extract if is_json else f'"{self.extract}"'
-        return f"{self.status_and_target} ({extract})" if self.extract else self.status_and_target
+        return f"{self.headline()} ({extract})" if self.extract else self.headline()
 
     def describe(self) -> str:
-        """Say what a worker received, as the predicate of a sentence."""
         return f"got {self.quoted()}"
+
+    def describe_masked(self, shown: Container[str]) -> str:
+        headline = self.headline(lambda url: redaction.quoted(url.partition("?")[0]))
+        message = f" ({redaction.quoted(self.extract, shown)})" if self.extract else ""
+        return f"got {headline}{message}"
 
 
 def response_in(ended: Ended) -> Response | None:

@@ -44,7 +44,7 @@ class _Difference(NamedTuple):
             text = f"{self.part.removeprefix(f'{FIELD}.')}: {text}"
         elif not text.startswith(("{", "[")):
             text = f'"{text}"'
-        return f"{response.status_and_target} ({strip_terminal_codes(text)})"
+        return f"{response.headline()} ({strip_terminal_codes(text)})"
 
 
 def responses_in(endings: Mapping[str, Pending]) -> dict[str, Response]:
@@ -108,7 +108,7 @@ def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
 
 
 def _status(response: Response) -> str:
-    return response.quoted() if response.status >= 400 else response.status_and_target
+    return response.quoted() if response.status >= 400 else response.headline()
 
 
 def _labels(responses: Responses, label: Callable[[Response], str]) -> dict[str, str]:

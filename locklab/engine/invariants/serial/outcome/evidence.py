@@ -11,9 +11,9 @@ from locklab.engine.invariants.serial.outcome.endings import (
 )
 from locklab.engine.invariants.serial.outcome.history import is_within
 from locklab.engine.invariants.serial.serializability import SerialResult, SoloRun
+from locklab.engine.model.answer import answer_in
 from locklab.engine.model.commands import RETURNED, Ended
 from locklab.engine.model.value_guesses import IN_MESSAGE
-from locklab.web.responses.response import response_in
 
 _READS = {"SELECT", "GET", "MGET", "HGET", "HMGET", "HGETALL", "LRANGE", "SMEMBERS"}
 
@@ -37,7 +37,7 @@ class Evidence:
         self._runs = {run.worker: run for run in result.runs} if result else {}
         self.run = self._runs.get(worker)
         self.ended = final.endings[worker]
-        self.response = response_in(self.ended)
+        self.answer = answer_in(self.ended)
         self.conflicts = conflicts = final.history.conflicts_of(worker)
         self.faulted = conflicts.faulted
         self.saw_temporary_value = bool(conflicts.contended & baseline.temporary)
@@ -58,8 +58,8 @@ class Evidence:
     def has_new_status(self) -> bool:
         """Whether it is a request that gets this status in no serial run."""
         serial = self._baseline.serial
-        return self.response is not None and not any(
-            (usual := response_in(run.ended)) and usual.status == self.response.status
+        return self.answer is not None and not any(
+            (usual := answer_in(run.ended)) and usual.status == self.answer.status
             for result in serial.results(serial.worker_names, self._elapsed_ms())
             for run in result.runs
             if run.worker == self.worker
@@ -68,10 +68,8 @@ class Evidence:
     def has_status_of_success(self) -> bool:
         """Whether only the user can tell if the rest of the response says "busy"."""
         alone = self._baseline.alone(self.worker)
-        ours, usual = self.response, alone and response_in(alone.ended)
-        if not (ours and usual) or ours.has_other_flash(usual):  # That tells the user so.
-            return False
-        return ours.status == usual.status and ours.output != "compare"
+        ours, usual = self.answer, alone and answer_in(alone.ended)
+        return bool(ours and usual and ours.may_pass_for(usual) and ours.output != "compare")
 
     def only_reads(self) -> bool:
         """Whether it has no work to do, or only fills a cache and has a result that is compared.
@@ -83,8 +81,8 @@ class Evidence:
         if self.ending is not Ending.UNCLEAR or self.saw_temporary_value:
             return False
         serial = [run.ended for run in self._baseline.runs[self.worker]]
-        if ours := self.response:
-            usual = [each for each in map(response_in, serial) if each]
+        if ours := self.answer:
+            usual = [each for each in map(answer_in, serial) if each]
             is_new = not (self.has_new_status() or any(map(ours.resembles, usual)))
             is_wrong = is_new and ours.output == "compare"
         else:
@@ -96,14 +94,14 @@ class Evidence:
 
         It must get its response only by starting late, both before and after the others' work.
         """
-        serial, ours, elapsed_ms = self._baseline.serial, self.response, self._elapsed_ms()
+        serial, ours, elapsed_ms = self._baseline.serial, self.answer, self._elapsed_ms()
         alone = self._baseline.alone(self.worker)
-        usual = alone and response_in(alone.ended)
-        if not (elapsed_ms and ours and usual) or ours.status_and_target == usual.status_and_target:
+        usual = alone and answer_in(alone.ended)
+        if not (elapsed_ms and ours and usual) or ours.headline() == usual.headline():
             return False
 
         def is_alike(run: SoloRun) -> bool:
-            theirs = response_in(run.ended) if run.worker == self.worker else None
+            theirs = answer_in(run.ended) if run.worker == self.worker else None
             return theirs is not None and ours.resembles(theirs)
 
         orders = [result.runs for result in serial.results(serial.worker_names, elapsed_ms)]
@@ -113,8 +111,8 @@ class Evidence:
 
     def has_other_message(self) -> bool:
         """Whether it is a request whose response says something else than in its serial run."""
-        usual = self.run and response_in(self.run.ended)
-        return bool(self.response and usual and not self.response.resembles(usual))
+        usual = self.run and answer_in(self.run.ended)
+        return bool(self.answer and usual and not self.answer.resembles(usual))
 
     def timed_out(self) -> bool:
         """Whether time passed while a lock was unavailable. Few applications handle that.
@@ -162,7 +160,7 @@ class Evidence:
     def ignored_refusal(self) -> bool:
         """Whether it read the data behind a refused lock, or ignored a refused last write."""
         alone, ended, refused = self._baseline.alone(self.worker), self.ended, self.refusals
-        if not alone or ended.how != RETURNED or self.response:  # A response says if it succeeded.
+        if not alone or ended.how != RETURNED or self.answer:  # An answer says if it succeeded.
             return False
         sent = (Request.of(step.command) for step in alone.steps if step.command)
         requests = [each for each in sent if each.target or each in refused]
@@ -186,6 +184,6 @@ class Evidence:
 
 
 def _wording(ended: Ended) -> str:
-    """Return an ending as text, without the values in a response's message."""
-    response = response_in(ended)
-    return f"{response.status} {IN_MESSAGE.sub('#', response.quoted())}" if response else str(ended)
+    """Return an ending as text, without the values in an answer's message."""
+    answer = answer_in(ended)
+    return f"{answer.status} {IN_MESSAGE.sub('#', answer.describe())}" if answer else str(ended)

@@ -7,8 +7,8 @@ applies. If several serial runs have the schedule's data, the one closest to a p
     ending     a request                                 a program or function
     succeeded  gets the same status and message as when  has the same result as when it works alone
                it works alone                            or, without one, the same last line
-    refused    gets 4xx or 503
-    failed     gets another 5xx, or dies afterwards      throws or exits with an error
+    refused    gets a refusal; see `Answer`
+    failed     gets a failure, or dies afterwards        throws or exits with an error
     unclear    gets any other response                   ends in any other way, or never finishes
 
 The rows use these terms:
@@ -38,9 +38,6 @@ from locklab.engine.model.commands import RETURNED, FailedAfterResponse
 from locklab.engine.model.option_names import option
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.model.violations import Breach, Place, Violation
-
-#: The refusals that tell a client to retry, if necessary after reloading. Any other is final.
-RETRY_STATUSES = 408, 409, 412, 423, 425, 429, 503
 
 
 class Result(NamedTuple):
@@ -238,10 +235,10 @@ ENDS_OTHERWISE = (
 )
 AFTER_EXCUSE = (
     Row(REFUSED,
-        lambda w: not (w.faulted or w.ended.value.status in RETRY_STATUSES) and w.has_new_status(),
+        lambda w: not (w.faulted or w.ended.value.invites_retry) and w.has_new_status(),
         _FINAL_REFUSAL,
         "No serial run gives it this status, and no fault hit it. A status that tells the client "
-        f"to retry stays excused: {', '.join(map(str, RETRY_STATUSES))}."),
+        "to retry stays excused."),
 )
 # fmt: on
 #: `serializable` judges only the workers that are left out, by these rows and `AFTER_EXCUSE`.

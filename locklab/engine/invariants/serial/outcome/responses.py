@@ -19,7 +19,7 @@ refused, and the lines about a cache lookup are left out. An email is never a me
 emails are also counted, whether they are printed or logged. This covers the extra emails
 that `duplicate_emails` does not prove wrong.
 
-HTTP responses are compared in `response_content`.
+The answers to requests are compared by `AnswerChecks`.
 
 Known gap: a line that only a race produces, such as "balance is negative", is in no serial run, so
 it is ignored.
@@ -31,12 +31,12 @@ from collections.abc import Container, Iterable, Iterator, Mapping, Sequence, Se
 from typing import NamedTuple
 
 from locklab.engine.invariants.serial.serializability import SerialResult
+from locklab.engine.model.answer import answer_in
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.emails import parse_emails
 from locklab.engine.model.log import CAPTURED_EMAILS, SERVER_OUTPUT, Log
 from locklab.engine.model.option_names import option
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.web.responses.response import response_in
 
 #: How each worker ended, in one schedule or serial run.
 Endings = Mapping[str, Ended]
@@ -95,7 +95,7 @@ class _Logged(NamedTuple):
         before_refusal = _without_numbers(line.text for line in log.lines[: max(positions)])
         if before_refusal & _without_numbers(line.text for line in telling):
             return True
-        ours, theirs = response_in(ended), response_in(serial)
+        ours, theirs = answer_in(ended), answer_in(serial)
         return not ours.resembles(theirs) if ours and theirs else ended != serial
 
 
