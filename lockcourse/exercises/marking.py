@@ -285,9 +285,8 @@ def _with_evidence(mark: Mark, criterion: Criterion, worker: Any, exploration: E
     """Add what helps to debug an answer: a trace with its output, and its source lines."""
     option = criterion.bounds.get
     workers, setup = option("workers"), option("setup")
-    program = Program(
-        worker, workers, setup, None, option("lag", 1), option("evict"), option("deadline")
-    )
+    lag, evict, deadline = option("lag", 1), option("evict"), option("deadline")
+    program = Program(worker, workers, setup, None, lag=lag, evict=evict, deadline=deadline)
     mentioned = [error for error in exploration.raised if error.rstrip(".") in mark.sentence]
     mark = replace(mark, sentence=code_errors.readable(mark.sentence))
     # The mark stands even if the answer cannot be run again, as when it is not deterministic.

@@ -8,6 +8,7 @@ space as `explore`, so every counterexample can be replayed.
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import Unpack
 
 from locklab.engine.invariants.checks import Check
 from locklab.engine.model import schedule as moves
@@ -16,9 +17,8 @@ from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled, Sch
 from locklab.engine.model.formatting import clock_time, undefined_in_caller
 from locklab.engine.model.redaction import reading_variables
 from locklab.engine.model.schedule import Move, Schedule, thread_name
-from locklab.engine.model.start_time import Start
 from locklab.engine.model.trace import Step, Trace, step_of
-from locklab.engine.program import Program, Setup
+from locklab.engine.program import Program, ProgramOptions, Setup, reject_unknown
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.state_space import (
@@ -250,14 +250,8 @@ def replay(
     workers: str | None = None,
     setup: Setup | None = None,
     check: Check | Iterable[Check] | None = None,
-    lag: int = 1,
-    evict: str | None = None,
-    deadline: int | Iterable[int] | None = None,
-    start: Start | None = None,
     partial: bool = False,
-    private_middleware: bool = False,
-    allow_connect: Sequence[str] = (),
-    ignore_files: Sequence[str] = (),
+    **options: Unpack[ProgramOptions],
 ) -> Trace:
     """Run exactly the steps of a schedule, and return the trace.
 
@@ -277,30 +271,14 @@ def replay(
         workers: one letter per worker, when `worker` is a single function (default: "AB").
         setup: called as `setup(lab)` to store the initial data.
         check: an invariant, a function that checks the final state, or a list of them.
-        lag: the number of recent writes that a failover loses.
-        evict: a pattern for the keys that an eviction removes. None means all keys with a TTL.
-        deadline: additional times that the clock can advance to, in ms from the start.
-        start: the date and time at which the virtual clock starts; see `explore`.
         partial: accept a schedule that ends before all workers have finished.
-        private_middleware: leave out the steps of the session and the throttle; see `explore`.
-        allow_connect, ignore_files: the real servers and files that workers may use; see `explore`.
+        options: how the program runs, such as `start` and `ignore_files`; see `explore`.
 
     Raises:
         ScheduleError: if a step is not enabled, or the schedule ends too early.
     """
-    program = Program(
-        worker,
-        workers,
-        setup,
-        check,
-        lag,
-        evict,
-        deadline,
-        start,
-        private_middleware,
-        allow_connect,
-        ignore_files,
-    )
+    reject_unknown(options, replay)
+    program = Program(worker, workers, setup, check, **options)
     steps = Schedule.parse(schedule)
     try:
         # Enable only the faults in the schedule, because simulating the others is expensive.
@@ -332,8 +310,7 @@ def simulate(
     setup: Setup | None = None,
     check: Check | Iterable[Check] | None = None,
     moves_max: int = 1_000,
-    allow_connect: Sequence[str] = (),
-    ignore_files: Sequence[str] = (),
+    **options: Unpack[ProgramOptions],
 ) -> Trace:
     """Run the workers once, with a strategy choosing each step, and return the trace.
 
@@ -354,12 +331,11 @@ def simulate(
         pause: `(worker, after_step, seconds)` pauses that worker after its first `after_step`
             steps.
         moves_max: the maximum number of steps.
-        allow_connect, ignore_files: the real servers and files that workers may use; see `explore`.
+        options: how the program runs, such as `start` and `ignore_files`; see `explore`.
     """
+    reject_unknown(options, simulate)
     choose = strategy or earliest(pause)
-    program = Program(
-        worker, workers, setup, check, allow_connect=allow_connect, ignore_files=ignore_files
-    )
+    program = Program(worker, workers, setup, check, **options)
     if pause is not None and pause[0] not in program.workers:
         raise LabkitError(f"pause={pause}: there is no worker {pause[0]}.")
     with executing(program, moves.FAULTS if strategy else ()) as execution:

@@ -76,7 +76,8 @@ def replay_on(
         evict=evict,
         partial=partial,
     )
-    return replay_trace(server, Program(worker, workers, setup, check, lag, evict), simulated)
+    program = Program(worker, workers, setup, check, lag=lag, evict=evict)
+    return replay_trace(server, program, simulated)
 
 
 def replay_trace(server: Server, program: Program, simulated: Trace, attempts: int = 3) -> Trace:
@@ -197,7 +198,7 @@ class _LiveReplay:
     def _environment_step(self, move: Move, simulated: Step) -> list[Turn]:
         """Apply a step that belongs to no worker: an eviction, outage, failover or time advance."""
         if move.kind == moves.EVICTION:
-            self.redis.evict(self.program.evict)
+            self.redis.evict(self.program.options["evict"])
             return []
         if move.kind == moves.UP:
             self.redis.end_outage()

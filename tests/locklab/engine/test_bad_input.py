@@ -25,6 +25,7 @@ from locklab import (
     simulate,
 )
 from locklab.engine.model.errors import CheckError, NondeterminismError, WorkerStuckInPython
+from locklab.engine.program import ProgramOptions
 from locklab.engine.runtime import process
 from tests.locklab.engine.programs import anything, counting, lease, look_then_take
 from tests.project.source import ROOT
@@ -732,3 +733,23 @@ def test_an_interrupted_replay_raises_keyboard_interrupt_and_restores_everything
         replay(interrupts, "A")
     assert time.time is before
     assert replay(lease, "A A A", workers="A").complete
+
+
+@pytest.mark.parametrize(
+    ("function", "arguments", "message"),
+    [
+        (explore, {"check": print, "pause": 1}, "'pause'. Did you mean 'pauses'?"),
+        (replay, {"schedule": "A", "dedline": 1}, "'dedline'. Did you mean 'deadline'?"),
+        (simulate, {"zzz": 1}, "'zzz'"),
+    ],
+)
+def test_misspelled_keyword_is_named(function, arguments, message):
+    with pytest.raises(TypeError) as error:
+        function(print, **arguments)
+    assert str(error.value) == f"{function.__name__}() got an unexpected keyword argument {message}"
+
+
+def test_help_describes_every_program_option():
+    assert [
+        name for name in ProgramOptions.__optional_keys__ if f" {name}: " not in explore.__doc__
+    ] == []
