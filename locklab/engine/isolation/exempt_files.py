@@ -9,8 +9,10 @@ import os
 import re
 from pathlib import Path
 
-from locklab.engine.invariants.name_guesses import SESSION_FILE
+from locklab.engine.model.conventions import Conventions
+from locklab.engine.model.extension import extension
 
+_FRAMEWORKS = extension(Conventions)
 #: The bookkeeping of the checker, of libfaketime and of language runtimes.
 RUNTIME_FILE = re.compile(
     r"^/dev/shm/(sem\.)?faketime_|^/dev/shm/sem\.\w{6}$|/\.ZendSem\.|/hsperfdata_|\.php\.bin$"
@@ -23,15 +25,9 @@ _LOG_SUFFIXES = "", ".txt", ".out", ".err", ".json", ".jsonl"
 LOCK_FILE = re.compile(r"\.(lock|pid)$|^/dev/shm/sem\.")
 #: A file that is only locked holds at most its owner's ID. A larger one is like composer.lock.
 _MAX_LOCK_FILE_BYTES = 256
-#: The rest of Laravel's storage/framework holds the maintenance mode and the application's cache.
-_CACHE_FOLDERS = (
-    *(f"storage/framework/{name}" for name in ("sessions", "testing", "views")),
-    *("storage/debugbar", "bootstrap/cache", "var/cache", "symfony-cache", "tmp/cache"),
-    *(".cache", ".npm"),
-)
+_CACHE_FOLDERS = *_FRAMEWORKS.disposable_folders, ".cache", ".npm"
 _IN_CACHE = re.compile(
-    rf"/({'|'.join(map(re.escape, _CACHE_FOLDERS))}|var/share/\w+/pools)(/|$)"
-    r"|/__jinja2_|\.djcache$"
+    rf"/({'|'.join(map(re.escape, _CACHE_FOLDERS))})(/|$)|{_FRAMEWORKS.disposable_path}"
 )
 
 
@@ -57,8 +53,8 @@ class ExemptFiles:
         """Whether this is a cache or a session."""
         name = _in_project(path)
         is_cache = _IN_CACHE.search(name) or (path + os.sep).startswith(self._cache_folders)
-        # Outside its usual folder, a session of Laravel looks just like an upload.
-        is_session = SESSION_FILE.search(path) and Path(path).name.startswith("sess")
+        # Outside its usual folder, a session with a purely random name looks just like an upload.
+        is_session = _FRAMEWORKS.session_file.search(path) and Path(path).name.startswith("sess")
         return bool(is_cache or is_session)
 
 

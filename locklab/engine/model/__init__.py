@@ -7,6 +7,7 @@ events        what a worker reports, such as entering a critical section
 store         the interface of a store, and the contents of its snapshots
 external      the interface of an external program, such as a PHP script
 extension     how the engine gets what it must not import, such as the rules for the web
+conventions   what the engine is told about frameworks' names, files and formats
 adapter       defaults for the members that users' own stores and programs lack
 contents      comparing and searching contents without visiting every row
 transitions   the effects of one step on the workers and the stores

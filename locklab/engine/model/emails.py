@@ -14,6 +14,8 @@ from email.errors import MessageError
 from email.header import decode_header, make_header
 from itertools import takewhile
 
+from locklab.engine.model.conventions import Conventions
+from locklab.engine.model.extension import extension
 from locklab.engine.model.log import Email
 from locklab.engine.model.value_guesses import IN_EMAIL
 
@@ -25,8 +27,8 @@ _HEADER = re.compile(
     r"(Subject(?=: )|(?i:From|To|B?cc|Reply-To|Sender|Return-Path|Date|Message-ID|MIME-Version"
     r"|In-Reply-To|References|Precedence|Importance|(?:Content|List|Auto|X)-[\w-]+)):(.*)"
 )
-#: Django ends an email with a rule. In Laravel's log, the next record follows.
-_END = re.compile(rf"-{{79}}$|{_LOG_RECORD}")
+#: In a log, the next record ends an email.
+_END = re.compile(f"{extension(Conventions).email_end}|{_LOG_RECORD}")
 _ADDRESS = re.compile(r"[^\s<>,;\"]+@[^\s<>,;\"]+")
 _BOUNDARY = re.compile(r'boundary="?([^\s";]+)')
 _BASE64 = re.compile(r"[A-Za-z\d+/]+=*")

@@ -7,6 +7,9 @@ unreadable, and the gaps would give it away.
 import functools
 import re
 
+from locklab.engine.model.conventions import Conventions
+from locklab.engine.model.extension import extension
+
 _WORD = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+")
 #: The patterns below match a name in lower case, with a space between its words.
 _PASSWORD = re.compile(r"(passw(or)?d|passphrase|secret|credential)s?\b|\b(pass|pwd)$")
@@ -33,8 +36,8 @@ _ABOUT_SECRET = re.compile(
 _ORDINARY_WORDS = {
     *("null", "none", "true", "false", "empty", "default", "local", "localhost", "example"),
     *("root", "admin", "user", "guest", "test", "testing", "pass", "password", "secret", "token"),
-    *("laravel", "symfony", "django", "forge", "sail", "homestead", "locklab", "labkit"),
-    *("mysql", "mariadb", "postgres", "redis", "database", "lock", "worker"),
+    *("mysql", "mariadb", "postgres", "redis", "database", "lock", "worker", "locklab", "labkit"),
+    *extension(Conventions).default_passwords,
 }
 #: A key in Base64 can start with a slash too, but it has capitals and digits, and no folders.
 _PATH = re.compile(

@@ -11,7 +11,8 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
-from locklab.engine.invariants.name_guesses import SESSION_FILE
+from locklab.engine.model.conventions import Conventions
+from locklab.engine.model.extension import extension
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.option_names import has_flag, option
 from locklab.engine.model.secret_values import for_pattern
@@ -21,11 +22,7 @@ from locklab.engine.model.verdict import Doubt, Reason
 _MAX_LISTED_FILES = 5
 _NUMBER_IN_NAME = re.compile(r"(?<=[^/\d])\d+(?=[^/]*$)")
 _UNDECODED_BYTE = re.compile(r"[\udc80-\udcff]")  # see os.fsdecode
-_LARAVEL_CACHE = "storage/framework/cache/data/"
-_MOVE_THE_CACHE = (
-    "Laravel's cache is in files here, so put CACHE_STORE=redis or CACHE_STORE=database before the "
-    "command (CACHE_DRIVER before Laravel 11)."
-)
+_FRAMEWORKS = extension(Conventions)
 
 
 def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
@@ -36,8 +33,8 @@ def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
         return find_shared_files(functions)
     resources = sorted({name for program in programs for name in program.elsewhere})
     details = {"resources": ", ".join(resources)}
-    if all(_LARAVEL_CACHE in each for each in resources):
-        return Doubt(Reason.UNSIMULATED_RESOURCE, details, hint=_MOVE_THE_CACHE)
+    if all(_FRAMEWORKS.file_cache in each for each in resources):
+        return Doubt(Reason.UNSIMULATED_RESOURCE, details, hint=_FRAMEWORKS.file_cache_advice)
     have_database = all(program.has_database for program in programs)
     retry = {} if have_database else {"database": "..."}
     return Doubt(Reason.UNSIMULATED_RESOURCE, details, retry_with=retry)
@@ -60,8 +57,8 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     listed = ", ".join(paths[:_MAX_LISTED_FILES])
     if len(paths) > _MAX_LISTED_FILES:
         listed += f" and {len(paths) - _MAX_LISTED_FILES} more"
-    if all(_LARAVEL_CACHE in each for each in paths):  # Ignoring it could hide a lock.
-        return Doubt(Reason.SHARED_FILE, {"files": listed}, hint=_MOVE_THE_CACHE)
+    if all(_FRAMEWORKS.file_cache in each for each in paths):  # Ignoring it could hide a lock.
+        return Doubt(Reason.SHARED_FILE, {"files": listed}, hint=_FRAMEWORKS.file_cache_advice)
     patterns = list(dict.fromkeys(map(_pattern_for, paths)))
     hint = f"To exclude all of them, add {_ignoring(patterns)}." if len(patterns) > 1 else None
     retry = {"ignore_files": repr(patterns[0])}
@@ -74,9 +71,11 @@ def find_file_cache(functions: Iterable[Any]) -> Doubt | None:
     Its file looks private, because its name is a hash and only one worker has written it.
     """
     changed = (path for program in external_programs(functions) for path in program.changed_files)
-    if not any(_LARAVEL_CACHE in path for path in changed):
+    if not any(_FRAMEWORKS.file_cache in path for path in changed):
         return None
-    return Doubt(Reason.SHARED_FILE, {"files": _LARAVEL_CACHE}, hint=_MOVE_THE_CACHE)
+    return Doubt(
+        Reason.SHARED_FILE, {"files": _FRAMEWORKS.file_cache}, hint=_FRAMEWORKS.file_cache_advice
+    )
 
 
 def _pattern_for(path: str) -> str:
@@ -100,7 +99,7 @@ def uncompared_files(functions: Iterable[Any]) -> set[str]:
         os.path.join(os.path.dirname(path), "").removeprefix(os.getcwd() + os.sep)
         for program in external_programs(functions)
         for path, private in program.changed_files.items()
-        if private and os.path.isfile(path) and not SESSION_FILE.search(path)
+        if private and os.path.isfile(path) and not _FRAMEWORKS.session_file.search(path)
     }
     return {f"the files written in {folder or 'the current folder'}" for folder in folders}
 

@@ -10,7 +10,7 @@ import re
 import struct
 from datetime import datetime
 
-from locklab.web.frameworks.symfony_entries import with_readable_times
+from locklab.web.frameworks.symfony_entries import read_entry
 
 _CONTROL_CHARACTER = re.compile(rb"[\x01-\x08\x0e-\x1f\x7f]")
 #: The standard or the URL-safe alphabet. Shorter random strings may decode to text by chance.
@@ -39,8 +39,8 @@ def decode(value: bytes) -> bytes | None:
     """
     if value.startswith(_PICKLE_PROTOCOLS):
         return _pickle_contents(value)
-    if entry := with_readable_times(value):
-        return entry if is_text(entry) else None
+    if entry := read_entry(value):
+        return entry.readable if is_text(entry.readable) else None
     if not _BASE64.fullmatch(value):
         return None
     try:

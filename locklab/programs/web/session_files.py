@@ -10,9 +10,9 @@ import os
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
-from locklab.engine.invariants.name_guesses import NEW_SESSION_FILE, SESSION_FILE
 from locklab.engine.isolation.own_files import OWN_FILES
 from locklab.programs.isolation.shared_files import FileLedger, Run
+from locklab.web.frameworks.conventions import NEW_SESSION_FILE, SESSION_FILE
 
 _MIN_SESSION_ID_LENGTH = 20
 _NEVER_S = 2**32 - 1

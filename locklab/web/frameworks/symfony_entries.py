@@ -9,7 +9,8 @@ The layouts are those of Symfony 6.1 and later, in `Traits/ValueWrapper.php` and
 """
 
 import re
-from typing import NamedTuple
+
+from locklab.engine.model.conventions import CacheEntry
 
 #: The Unix times from which the two layouts count the expiry.
 _WRAPPED_EPOCH_S, _TAG_AWARE_EPOCH_S = 1_648_206_727, 1_527_506_807
@@ -22,44 +23,12 @@ _WRAPPED = re.compile(
 _TAG_AWARE = re.compile(rb"\x9d(?!\0{8})(.{4})(\0.{3})_(.*)", re.DOTALL)
 
 
-class Entry(NamedTuple):
-    """`contents` has the serialized value and its tags.
+def read_entry(entry: bytes) -> CacheEntry | None:
+    r"""Unpack an entry's value and tags, and its times. Return None for any other data.
 
-    `has_tag_versions` is true if `TagAwareAdapter` has stored the random version of each tag in it.
-    """
-
-    contents: bytes
-    expiry_s: int
-    computation_ms: int
-    has_tag_versions: bool
-
-    @property
-    def readable(self) -> bytes:
-        """The contents, followed by the times. The computation time must be the last number."""
-        note = (
-            f" (expires at {self.expiry_s} in Symfony Cache, computed in {self.computation_ms} ms)"
-        )
-        return self.contents + note.encode()
-
-
-class EntryText(str):
-    """An entry as a report shows it, which tells the comparison what its last number means."""
-
-    entry: Entry
-
-
-def with_readable_times(value: bytes) -> bytes | None:
-    r"""Return an entry's value and tags, followed by its times. Return None for any other data.
-
-    >>> with_readable_times(b'O:1:"\xa9":1:{s:6:"\x89#\x18\x07@\x1d";i:30;}')
+    >>> read_entry(b'O:1:"\xa9":1:{s:6:"\x89#\x18\x07@\x1d";i:30;}').readable
     b'i:30; (expires at 1767229200 in Symfony Cache, computed in 1 ms)'
     """
-    entry = read_entry(value)
-    return entry.readable if entry else None
-
-
-def read_entry(entry: bytes) -> Entry | None:
-    """Unpack an entry. Return None for any other data."""
     if match := _WRAPPED.fullmatch(entry):
         times, contents = (group for group in match.groups() if group is not None)
         expiry_s = _WRAPPED_EPOCH_S + int.from_bytes(times[:4], "little")
@@ -73,4 +42,5 @@ def read_entry(entry: bytes) -> Entry | None:
         has_tag_versions = False
     else:
         return None
-    return Entry(contents, expiry_s, computation_ms, has_tag_versions)
+    note = f" (expires at {expiry_s} in Symfony Cache, computed in {computation_ms} ms)"
+    return CacheEntry(contents + note.encode(), computation_ms, has_tag_versions)

@@ -31,6 +31,8 @@ from locklab.engine.invariants.serial.net_changes import (
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.contents import overlay
+from locklab.engine.model.conventions import Conventions
+from locklab.engine.model.extension import extension
 from locklab.engine.model.leftovers import Action, Cause, Leftover
 from locklab.engine.model.store import without_database
 from locklab.engine.model.transitions import matches
@@ -58,7 +60,8 @@ def find_leftovers(
             alone = serial.run_alone(change.worker, serial.start)
             actor = "request" if alone and response_in(alone.ended) else "worker"
             pattern = narrow_pattern(serial, record)
-            role = " (Laravel's rate limiter)" if name in throttle_keys(overlay(contents)) else ""
+            is_throttle = name in throttle_keys(overlay(contents))
+            role = f" ({extension(Conventions).throttle_label})" if is_throttle else ""
             yield change.worker, record, Leftover(cause, action, pattern, actor, role)
 
 

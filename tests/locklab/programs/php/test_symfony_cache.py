@@ -7,7 +7,7 @@ import pytest
 
 from locklab import explore, replay, request, serializable, serializable_outcome
 from locklab.programs.php.symfony_cache import is_stampede_lock
-from locklab.web.frameworks.symfony_entries import with_readable_times
+from locklab.web.frameworks.symfony_entries import read_entry
 
 REGISTRY = r"<?php namespace Symfony\Component\Cache; $files = ['RedisAdapter.php'];"
 #: The price 30, computed in 1 ms at the start time and kept for an hour.
@@ -61,8 +61,8 @@ def test_symfonys_file_lock_is_unavailable_and_prevents_no_pass(php, adapter):
 @pytest.mark.parametrize("entry", ENTRIES.values(), ids=ENTRIES)
 def test_the_times_in_an_entry_are_read(entry):
     times = b" (expires at 1767229200 in Symfony Cache, computed in 1 ms)"
-    assert with_readable_times(entry).removesuffix(times).endswith((b"i:30;", b"\x06\x1e"))
-    assert with_readable_times(entry[1:]) is None
+    assert read_entry(entry).readable.removesuffix(times).endswith((b"i:30;", b"\x06\x1e"))
+    assert read_entry(entry[1:]) is None
 
 
 def filling(value=lambda took_s: 30, lifetime_s=lambda took_s: 3600):

@@ -4,17 +4,23 @@ import functools
 from collections.abc import Container
 from typing import NamedTuple
 
+from locklab.engine.model.conventions import CacheEntry
 from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
 from locklab.engine.model.value_guesses import ATOM
-from locklab.web.frameworks.symfony_entries import EntryText
 
 DATE, DAY, TOKEN, NUMBER = "date", "day", "token", "number"
-#: How many ms Symfony Cache took to compute an entry. A pause lengthens it as it delays a time.
+#: How many ms it took to compute a cache entry. A pause lengthens it as it delays a time.
 DURATION = "duration"
 DAY_MS = DAY_S * 1_000
 
 #: Every Unix time near a supported start time has at least this many digits.
 _MIN_TIMESTAMP_LENGTH = 9
+
+
+class EntryText(str):
+    """A cache entry as a report shows it, which tells `split` what its last number means."""
+
+    entry: CacheEntry
 
 
 class Atom(NamedTuple):

@@ -8,12 +8,15 @@ from enum import StrEnum, auto
 from typing import Any, NamedTuple
 
 from locklab.engine.invariants.ownership import FREE_VALUES, Location
+from locklab.engine.invariants.serial.comparison.atoms import EntryText
 from locklab.engine.invariants.serial.net_changes import values_by_location
 from locklab.engine.model.contents import differences
+from locklab.engine.model.conventions import Conventions
+from locklab.engine.model.extension import extension
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.engine.model.store import Contents, Key, Stream, in_database, split_database
-from locklab.web.frameworks.symfony_entries import EntryText, read_entry
 
+_FRAMEWORKS = extension(Conventions)
 _DIGEST_SIZES = 16, 20, 32, 64  # in bytes: UUID or MD5, SHA-1, SHA-256 and SHA-512
 
 
@@ -142,7 +145,7 @@ def _text(value: Any) -> str | None:
     if not isinstance(value, bytes):
         return format_value(str(value).encode("utf-8", "backslashreplace"))
     text = format_value(value)
-    if not (entry := read_entry(value)):
+    if not (entry := _FRAMEWORKS.read_cache_entry(value)):
         return text
     # An entry that varies between runs has a label, which already shows what can be compared.
     shown = EntryText(text if text.startswith("token-") else format_value(entry.readable))
