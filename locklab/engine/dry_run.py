@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from locklab.engine.invariants import vacuity
 from locklab.engine.invariants.name_guesses import is_bookkeeping
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.outcome.answer_checks import AnswerChecks
 from locklab.engine.invariants.serial.serializability import SoloRun
 from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model import schedule as moves
@@ -21,6 +22,7 @@ from locklab.engine.model.commands import RAISED, RETURNED, Ended
 from locklab.engine.model.doubts import independent_doubts
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.events import Event
+from locklab.engine.model.extension import extension
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.option_names import option
 from locklab.engine.model.trace import Step, step_of
@@ -32,7 +34,6 @@ from locklab.engine.search.state_space import PASS_TIME, STORE_STATE, StateSpace
 from locklab.engine.soundness import real_clock
 from locklab.engine.soundness.failing_workers import task_doubt
 from locklab.engine.soundness.gaps import find_gaps, with_database_hint
-from locklab.web.responses.unserved_requests import describe_unserved
 
 #: A search allows far fewer steps by default, but does not count reads of constant data.
 _MIN_STEP_LIMIT = 1_000
@@ -191,7 +192,7 @@ class DryRun:
         steps = tuple(step.transition for step in run.steps if step.move != PASS_TIME)
         ended = run.ended or Ended(RETURNED)
         solo_run = SoloRun(run.worker, run.store_state, ended, tuple(run.events), steps)
-        if problem := describe_unserved([solo_run]):
+        if problem := extension(AnswerChecks).describe_unserved([solo_run]):
             self._add_problem(f"When it runs alone, worker {run.worker} {problem}")
         data.record_solo_run(solo_run, contents(first_state), contents(run.store_state))
         records = [write.record for write in data.solo_writes[-1]]

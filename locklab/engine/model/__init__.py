@@ -2,6 +2,7 @@
 
 schedule      the steps of a schedule, and their text notation
 commands      a worker's pending operation: a command, a wait or its final outcome
+answer        the result of a worker that serves a client, such as a response
 emails        recognizes the emails that a program logs or prints
 events        what a worker reports, such as entering a critical section
 store         the interface of a store, and the contents of its snapshots

@@ -61,6 +61,10 @@ class Answer(ABC):
         """Whether a client that does not read the content would take it for this success."""
 
     @abstractmethod
+    def outputs(self, worker: str) -> dict[str, str]:
+        """Return its parts by label. Experiments look for generated IDs in them."""
+
+    @abstractmethod
     def headline(self, mask: Callable[[str], str] = ...) -> str:
         """Return the status, and where it sends the client. The default `mask` labels tokens."""
 

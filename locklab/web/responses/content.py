@@ -21,15 +21,17 @@ Known gaps:
 
 import functools
 import glob
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from locklab.engine.invariants.name_guesses import explain_guess, is_cache
 from locklab.engine.invariants.serial.comparison.atoms import TOKEN, split
 from locklab.engine.invariants.serial.comparison.differences import SERIALLY
 from locklab.engine.invariants.serial.comparison.ignored import Ignored
+from locklab.engine.invariants.serial.outcome.answer_checks import Agrees
 from locklab.engine.invariants.serial.outcome.data_check import Explanation
-from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.invariants.serial.outcome.evidence import Evidence
+from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.formatting import excerpt, strip_terminal_codes
 from locklab.engine.model.option_names import option
 from locklab.engine.model.verdict import Doubt, Reason
@@ -40,18 +42,16 @@ from locklab.web.responses.response import (
     SESSION,
     Response,
     is_hidden,
+    part_label,
     response_in,
 )
 from locklab.web.responses.varying_words import VaryingWords
 
-Finding = str | Doubt | None
-#: Adds actual and expected outputs to the comparison, if one renaming still fits everything.
-Agrees = Callable[[dict[str, str], dict[str, str]], bool]
 _EXCERPT_LENGTH = 100
 
 
-class ResponsePair(NamedTuple):
-    """A worker's responses. `is_certain` if neither a fault nor shared work can explain them."""
+class _Pair(NamedTuple):
+    """A worker's response in the schedule and in the serial run."""
 
     worker: str
     actual: Response
@@ -62,20 +62,28 @@ class ResponsePair(NamedTuple):
 class _Part(NamedTuple):
     """One part of a worker's response, such as a cookie, in the schedule and in the serial run."""
 
-    pair: ResponsePair
+    pair: _Pair
     name: str
     actual: str
     serial: str
 
 
-def outputs_in(run: SoloRun) -> dict[str, str]:
-    """Return the parts of a run's response, in which experiments look for generated IDs."""
-    response = response_in(run.ended)
-    parts = response.compared_parts() if response else {}
-    return {_label(name, run.worker): text for name, text in parts.items()}
+def objections(
+    serial: SerialExecutions,
+    workers: Sequence[Evidence],
+    states: tuple[int, int],
+    agrees: Agrees,
+    may_experiment: bool,
+) -> Iterator[Explanation]:
+    """Object to the first part that differs."""
+    pairs = [
+        _Pair(w.worker, w.ended.value, w.run.ended.value, _is_certain(w)) for w in workers if w.run
+    ]
+    ignored = serial.comparison.ignored
+    return serial.shared(_Content).objections(pairs, ignored, states, agrees, may_experiment)
 
 
-class ResponseContent:
+class _Content:
     """The comparison of responses for one state space."""
 
     def __init__(self, serial: SerialExecutions) -> None:
@@ -85,30 +93,14 @@ class ResponseContent:
         self._varying = VaryingWords(serial, self._stored)
         self._with_fixed_tokens = functools.lru_cache(maxsize=64)(self._fix_tokens)
 
-    def decide(self, check: Callable[[bool], Explanation | None]) -> Finding:
-        """Run `check(may_experiment)`, which tries each serial run that has the same data.
-
-        Experiments cost program runs, so all serial runs are first tried without them.
-        """
-        explain = check(False)
-        if explain and self._has_responses:
-            explain = check(True)
-        return explain() if explain else None
-
-    @functools.cached_property
-    def _has_responses(self) -> bool:
-        results = self._serial.results(self._serial.worker_names)
-        return any(response_in(run.ended) for result in results for run in result.runs)
-
     def objections(
         self,
-        pairs: Sequence[ResponsePair],
+        pairs: Sequence[_Pair],
         ignored: Ignored,
         states: tuple[int, int],
         agrees: Agrees,
         may_experiment: bool,
     ) -> Iterator[Explanation]:
-        """Object to the first part that differs. `states` are the actual and the serial data."""
         parts = [part for pair in pairs for part in self._parts_of(pair, ignored)]
         if not parts or self._match(parts, states, agrees):
             return
@@ -137,13 +129,13 @@ class ResponseContent:
                     return clearer
         return objection
 
-    def _is_usual(self, pair: ResponsePair) -> bool:
+    def _is_usual(self, pair: _Pair) -> bool:
         """Whether the worker gets such a response in some serial run."""
         results = self._serial.results(self._serial.worker_names)
         runs = (run for result in results for run in result.runs if run.worker == pair.worker)
         return any((usual := response_in(r.ended)) and pair.actual.resembles(usual) for r in runs)
 
-    def _parts_of(self, pair: ResponsePair, ignored: Ignored) -> Iterator[_Part]:
+    def _parts_of(self, pair: _Pair, ignored: Ignored) -> Iterator[_Part]:
         ours, theirs = pair.actual.compared_parts(), pair.serial.compared_parts()
         for name in ours | theirs:
             texts = ours.get(name, ""), theirs.get(name, "")
@@ -169,7 +161,7 @@ class ResponseContent:
         stored = " ".join(map(self._stored, states))
         actual, expected = {}, {}
         for part in parts:
-            label = _label(part.name, part.pair.worker)
+            label = part_label(part.name, part.pair.worker)
             actual[label] = self._with_fixed_tokens(part.actual, stored)
             expected[label] = self._with_fixed_tokens(part.serial, stored)
             if split(actual[label]).template != split(expected[label]).template:
@@ -212,7 +204,7 @@ class ResponseContent:
     def _labels_in(self, text: str) -> list[str]:
         return [atom.text for atom in split(text).atoms if atom.is_label(self._functions)]
 
-    def _objection(self, pair: ResponsePair, name: str, states: tuple[int, int]) -> str | Doubt:
+    def _objection(self, pair: _Pair, name: str, states: tuple[int, int]) -> str | Doubt:
         ours, theirs = (each.compared_parts().get(name, "") for each in (pair.actual, pair.serial))
         start = f"worker {pair.worker} got {pair.actual.status} with"
         is_certain = pair.is_certain and not is_hidden(name)
@@ -243,8 +235,9 @@ class ResponseContent:
         return Doubt(Reason.OUTCOME_DIFFERS, {"difference": difference}, hint=hint)
 
 
-def _label(name: str, worker: str) -> str:
-    return f"{name} of {worker}"
+def _is_certain(evidence: Evidence) -> bool:
+    """Whether neither a fault nor shared work can explain another response."""
+    return not (evidence.faulted or evidence.may_have_shared_work())
 
 
 def _place(name: str) -> str:

@@ -1,20 +1,25 @@
-"""Notice that more requests succeed than in any serial run, even if the data is the same."""
+"""Find successes that no serial run has: too many of them, or one without its data."""
 
+import glob
 from urllib.parse import urlsplit
 
 from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE
 from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.invariants.serial.outcome.excuses import OMISSION, judge
-from locklab.engine.invariants.serial.serializability import SoloRun, matching_results
-from locklab.web.responses.response import SESSION, Response, response_in
-from locklab.web.responses.summary import (
-    compare_responses,
-    responses_in,
+from locklab.engine.invariants.serial.serializability import (
+    SerialExecutions,
+    SoloRun,
+    matching_results,
 )
+from locklab.engine.model.answer import Answer
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.model.violations import Breach, Violation
+from locklab.web.responses.response import BODY, SESSION, Response, response_in
+from locklab.web.responses.summary import compare_responses, responses_in
 
 
-def excess_successes(baseline: Baseline, final: FinalState) -> str | None:
+def excess_successes(baseline: Baseline, final: FinalState) -> Violation | None:
     """Describe the violation if all of the winners never succeed in the same serial run.
 
     Wrong data says more about the damage, so it is left to the comparison of the data.
@@ -43,7 +48,31 @@ def excess_successes(baseline: Baseline, final: FinalState) -> str | None:
     ):
         return None
     usual = [responses_in({run.worker: run.ended for run in result.runs}) for result in results]
-    return compare_responses(responses, usual)
+    comparison = compare_responses(responses, usual)
+    violation = Violation(comparison, Breach.RESULTS, workers=final.endings)
+    violation.responses = comparison
+    return violation
+
+
+def empty_answer(
+    serial: SerialExecutions, elapsed_ms: int, worker: str, answer: Answer, lock: str
+) -> Doubt | None:
+    """Name the first part that is empty, but has data in every serial run."""
+    assert isinstance(answer, Response)
+    if answer.is_redirect or answer.is_refusal or answer.is_failure:
+        return None
+    results = serial.results(serial.worker_names, elapsed_ms)
+    usual = [response_in(r.ended) for each in results for r in each.runs if r.worker == worker]
+    missing = [answer.lacks(each) if each else set() for each in usual]
+    for part in sorted(set.intersection(*missing) if missing else ()):
+        if serial.comparison.ignored.covers_part(part):
+            continue
+        details = {"worker": worker, "key": lock, "status": str(answer.status), "part": part}
+        retry_with: dict[str, str | tuple[str, ...]] = {"ignore": (glob.escape(part),)}
+        if part == BODY:
+            details["part"], retry_with = "its body", {"output": "ignore"}
+        return Doubt(Reason.EMPTY_WHEN_REFUSED, details, retry_with=retry_with)
+    return None
 
 
 def _was_sent_back(baseline: Baseline, final: FinalState, worker: str) -> bool:
@@ -79,7 +108,7 @@ def _is_declined(baseline: Baseline, run: SoloRun) -> bool:
     response, success = response_in(run.ended), _success_of(baseline, run.worker)
     if response is None or success is None or response.resembles(success):
         return False
-    return response.status >= 400 or baseline.skips_work(run)
+    return response.is_refusal or response.is_failure or baseline.skips_work(run)
 
 
 def _is_success(

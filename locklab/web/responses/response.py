@@ -44,7 +44,7 @@ _NO_DATA = re.compile(r'((\[\d+\] )*(null|true|false|\[\]|\{\}|"")(, )?)*')
 #: Where frameworks put the explanation in a JSON error.
 _MESSAGE_FIELDS = ("message", "detail", "error", "title")
 #: The refusals that tell a client to retry, if necessary after reloading.
-RETRY_STATUSES = 408, 409, 412, 423, 425, 429, 503
+_RETRY_STATUSES = 408, 409, 412, 423, 425, 429, 503
 _NO_SESSION = 401, 419  # Laravel answers 419 if a form's token is not in the session
 
 
@@ -150,6 +150,9 @@ class Response(Answer):
             if text and self.output != "ignore"
         }
 
+    def outputs(self, worker: str) -> dict[str, str]:
+        return {part_label(name, worker): text for name, text in self.compared_parts().items()}
+
     def lacks(self, usual: Response) -> set[str]:
         """Return the parts that are empty, but have data in a response with the same status.
 
@@ -190,7 +193,7 @@ class Response(Answer):
 
     @property
     def invites_retry(self) -> bool:
-        return self.status in RETRY_STATUSES
+        return self.status in _RETRY_STATUSES
 
     @property
     def asks_to_log_in(self) -> bool:
@@ -221,6 +224,10 @@ class Response(Answer):
 def response_in(ended: Ended) -> Response | None:
     """Return the response of a worker that has sent a request."""
     return ended.value if isinstance(ended.value, Response) else None
+
+
+def part_label(part: str, worker: str) -> str:
+    return f"{part} of {worker}"
 
 
 def is_hidden(part: str) -> bool:

@@ -108,7 +108,7 @@ def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
 
 
 def _status(response: Response) -> str:
-    return response.quoted() if response.status >= 400 else response.headline()
+    return response.quoted() if response.is_refusal or response.is_failure else response.headline()
 
 
 def _labels(responses: Responses, label: Callable[[Response], str]) -> dict[str, str]:

@@ -30,6 +30,7 @@ from locklab.engine.invariants.serial.net_changes import (
 )
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.serializability import SerialExecutions
+from locklab.engine.model.answer import answer_in
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.conventions import Conventions
 from locklab.engine.model.extension import extension
@@ -37,7 +38,6 @@ from locklab.engine.model.leftovers import Action, Cause, Leftover
 from locklab.engine.model.store import without_database
 from locklab.engine.model.transitions import matches
 from locklab.engine.search.findings import Findings
-from locklab.web.responses.response import response_in
 
 
 def find_leftovers(
@@ -58,7 +58,7 @@ def find_leftovers(
         action = _action(serial, store_state, history, change, record, cause)
         if action and not serial.shared(CacheEntries).is_fresh_shared_entry(name, store_state):
             alone = serial.run_alone(change.worker, serial.start)
-            actor = "request" if alone and response_in(alone.ended) else "worker"
+            actor = "request" if alone and answer_in(alone.ended) else "worker"
             pattern = narrow_pattern(serial, record)
             is_throttle = name in throttle_keys(overlay(contents))
             role = f" ({extension(Conventions).throttle_label})" if is_throttle else ""
