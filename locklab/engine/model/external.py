@@ -1,16 +1,14 @@
 """The interfaces of a worker that runs an external program, and of the stubs that it calls."""
 
 from abc import abstractmethod
-from collections.abc import Hashable, Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from typing import Any, NamedTuple, Protocol, TypeGuard
 
 from locklab.engine.model.causes import Cause
 from locklab.engine.model.commands import Command
 from locklab.engine.model.rejections import Rejection
-from locklab.engine.model.trace import Trace
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.web.middleware.separation import Middleware, Recording, Separation
 
 
 class Occasion(NamedTuple):
@@ -39,7 +37,7 @@ class ExternalProgram(Protocol):
         has_database, has_stubs: whether it was given a database, and any HTTP stubs.
         may_stay_idle: whether it may leave Redis and its database unused, because its caller has
             made sure that it knows their addresses.
-        route: the method and path of the request that it serves, or "" if it is no web server.
+        serves_request: whether a client waits for its answer.
         shares_memory: whether one process may serve several such workers in production.
         real_clock_reason: why it ran without virtual time, if it did.
         timestamped_command: the first command in which it then sent the real time.
@@ -52,7 +50,7 @@ class ExternalProgram(Protocol):
     has_database: bool
     has_stubs: bool
     may_stay_idle: bool
-    route: str
+    serves_request: bool
     shares_memory: bool
     real_clock_reason: str | None
     timestamped_command: Command | None
@@ -92,24 +90,8 @@ class ExternalProgram(Protocol):
         """Return a worker that draws other random values. It is valid while this one is entered."""
 
     @abstractmethod
-    def middleware_steps(self, name: str, trace: Trace) -> dict[int, Middleware]:
-        """Return the steps that a framework's middleware sent, if call stacks can show that."""
-
-    @abstractmethod
-    def cookies(self, name: str) -> Sequence[str]:
-        """Return the values of the cookies that a request got from its preparatory requests."""
-
-    @abstractmethod
     def occasion(self, name: str) -> Occasion | None:
         """Return what starts this worker, if it is known that others may share it."""
-
-    @abstractmethod
-    def use_middleware(self, separation: Separation) -> None:
-        """Answer the private middleware from its recordings, and watch the other sessions."""
-
-    @abstractmethod
-    def with_private(self, recordings: Sequence[Recording]) -> Any:
-        """Return a worker with this private middleware. It is valid while this one is entered."""
 
     @abstractmethod
     def find_clock_call(self) -> str | None:
@@ -135,7 +117,7 @@ def is_external(worker: Any) -> TypeGuard[AbstractContextManager[Any]]:
 
 
 def has_request(workers: Iterable[Any]) -> bool:
-    return any(program.route for program in external_programs(workers))
+    return any(program.serves_request for program in external_programs(workers))
 
 
 def external_programs(workers: Iterable[Any]) -> list[ExternalProgram]:

@@ -38,8 +38,7 @@ def find_gaps(functions: Sequence[Any], checks: Checks, stores: StoreStates) -> 
     yield from filter(None, [find_unsimulated_resources(functions), find_shared_files(functions)])
     # A program that never used the scratch database may have used a real one instead.
     needs_sql = any(each.has_database and not each.may_stay_idle for each in programs)
-    private = stores.middleware.private
-    if needs_sql and not (stores.has_received_sql or any(each.table for each in private)):
+    if needs_sql and not (stores.has_received_sql or stores.middleware.leaves_out_sql):
         database = "the database of --sql" if has_flag("database") else "its database"
         yield Doubt(Reason.DATABASE_UNUSED, {"database": database}, hint=_ADDRESS_HINT)
     yield from filter(None, (each.unchecked for each in programs))

@@ -1,7 +1,7 @@
 """Answer the commands of a request's middleware from recordings, so the search never sees them.
 
 Each run then has its own session and its own count in the throttle, as it already has its own copy
-of a session file. The engine's `private_middleware` decides when that is allowed.
+of a session file. `web.middleware.private_middleware` decides when that is allowed.
 """
 
 import re
@@ -10,9 +10,14 @@ from collections.abc import Iterable, Sequence
 
 from locklab.engine.model.commands import Command
 from locklab.programs.web.session_use import SessionUse, renewed
-from locklab.web.middleware.private_middleware import signature_of, uses_state
 from locklab.web.middleware.saved_session import SavedSession
-from locklab.web.middleware.separation import Middleware, Recording, Signature
+from locklab.web.middleware.separation import (
+    Middleware,
+    Recording,
+    Signature,
+    signature_of,
+    uses_state,
+)
 
 #: These match the files of a call stack, one on each line, innermost first.
 _SENDERS = {

@@ -10,9 +10,8 @@ from locklab.engine.model.commands import Command, Pending, Reply
 from locklab.engine.model.timestamps import DAY_S
 from locklab.engine.search.time_experiments import postponed
 from locklab.stores.sql_commands import extract_values
-from locklab.web.middleware.private_middleware import uses_state
 from locklab.web.middleware.saved_session import SavedSession
-from locklab.web.middleware.separation import READS, Recording
+from locklab.web.middleware.separation import READS, Recording, uses_state
 from locklab.web.responses.response import Response
 
 _WRITES = {"SET", "SETEX", "PSETEX", "UPDATE", "INSERT"}

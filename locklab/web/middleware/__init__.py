@@ -1,5 +1,8 @@
 """Sessions and throttles, which a framework's middleware writes in every request.
 
+client_rules        what the engine asks about them. Start reading here.
+session_rules       the judge's rules about them
+request_program     the interface of a program that serves a request
 separation          their state, and which of it a search leaves out
 private_middleware  finds them by call stack, and tests what they carry
 shared_middleware   leaves their state out of one comparison

@@ -17,6 +17,7 @@ from locklab.engine.model.commands import Command
 from locklab.engine.model.transitions import Transition
 from locklab.engine.search.solo import Sleep, run_alone
 from locklab.engine.search.state_space import STORE_STATE, StateSpace
+from locklab.web.middleware.separation import Separation
 
 _MAX_STEPS = 999
 
@@ -29,7 +30,7 @@ def begin_logged_in(
     Return the store state and the steps so far, or None if it has no session in the search.
     """
     stores, initial = space.store_states, space.start[STORE_STATE]
-    read = next((each.read for each in stores.middleware.watched if each.worker == worker), None)
+    read = next((e.read for e in Separation.of(space).watched if e.worker == worker), None)
     if read is None:
         return None
     # If time has already passed, a session that no request has saved since then has ended.

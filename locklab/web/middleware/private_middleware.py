@@ -24,7 +24,6 @@ request that uses up its limit, and any change that such a request makes to an e
 No fault hits a private command.
 """
 
-import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -37,7 +36,6 @@ from locklab.engine.invariants.serial.comparison.records import Record, records_
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.commands import Command
-from locklab.engine.model.external import external_programs, has_request
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.option_names import option
 from locklab.engine.model.store import Contents, frozen
@@ -46,13 +44,20 @@ from locklab.engine.model.trace import Trace, step_of
 from locklab.engine.model.transitions import Transition, stored_names, touched_names
 from locklab.engine.search.conduct import Conduct
 from locklab.engine.search.state_space import StateSpace
-from locklab.sql.tokens import Kind
-from locklab.web.middleware.separation import READS, Middleware, Recording, Separation, Signature
+from locklab.web.middleware.request_program import request_programs
+from locklab.web.middleware.separation import (
+    NAME,
+    READS,
+    Middleware,
+    Recording,
+    Separation,
+    names_in,
+    signature_of,
+    uses_state,
+)
 from locklab.web.middleware.sessions import may_outdate_message
 from locklab.web.responses.response import response_in
 
-#: A session's ID has at least 26 characters, and a hashed key of the throttle at least 32.
-_NAME = re.compile(rb"[\w:.|-]{20,}")
 _BRIEF_WINDOW_MS = 60_000
 _TOO_MANY = HTTPStatus.TOO_MANY_REQUESTS
 #: The runs of the workers in one serial order. None stands for a worker that never finishes.
@@ -61,24 +66,15 @@ _Order = list[SoloRun | None]
 _Senders = dict[Hashable, dict[int, Middleware]]
 
 
-def signature_of(command: Command, names: frozenset[bytes]) -> Signature:
-    """Identify a command among those of a middleware that selects its rows by these names."""
-    return Signature(*Request.of(command), _names_in(command) & names)
-
-
-def uses_state(command: Command, recording: Recording) -> bool:
-    """Whether any command uses the recorded data. The sessions have their table to themselves."""
-    _, target, names = signature_of(command, recording.names)
-    if not recording.table:
-        return any(target == each.target for each in recording.replies)
-    return target == recording.table and (recording.kind is Middleware.SESSION or bool(names))
-
-
-def find_middleware(serial: SerialExecutions) -> Separation:
-    """Return the recordings of all requests, with nothing left out."""
-    known: _Senders = {}
-    found = tuple(chain(*(_record(serial, name, known) for name in serial.space.worker_names)))
-    return Separation(found, dict.fromkeys((each.kind for each in found), "it was not tested"))
+def find_separation(space: StateSpace, *, is_requested: bool) -> Separation:
+    """Record the middleware of all requests, and decide which of it to leave out."""
+    if not request_programs(space.reply_tree.workers.values()):
+        return Separation(is_requested=is_requested)
+    serial, known = SerialExecutions(space, may_idle=False), _Senders()
+    found = tuple(chain(*(_record(serial, name, known) for name in space.worker_names)))
+    untested = dict.fromkeys((each.kind for each in found), "it was not tested")
+    space.store_states.middleware = Separation(found, untested)
+    return separate(serial, is_requested)
 
 
 def separate(serial: SerialExecutions, is_requested: bool = True) -> Separation:
@@ -87,7 +83,7 @@ def separate(serial: SerialExecutions, is_requested: bool = True) -> Separation:
     Args:
         is_requested: whether the user has asked for it. If not, only a brief throttle is tested.
     """
-    known = serial.space.store_states.middleware
+    known = Separation.of(serial.space)
     kinds = {each.kind for each in known.shared}
     if not is_requested:
         counts = [each for each in known.shared if each.kind is Middleware.THROTTLE]
@@ -110,18 +106,9 @@ def _words_of(command: Command) -> str:
     return as_text(b" ".join(chain(*command.argvs)))
 
 
-def _names_in(command: Command) -> frozenset[bytes]:
-    if (statement := command.statement) is None:
-        return frozenset()
-    literals = (token.text.encode() for token in statement.tokens if token.kind is Kind.STRING)
-    # A parameter begins with its type, and "s" stands for a string.
-    parameters = (word[1:] for word in command.argvs[0][2:] if word.startswith(b"s"))
-    return frozenset(chain(*map(_NAME.findall, chain(literals, parameters))))
-
-
 def _record(serial: SerialExecutions, worker: str, known: _Senders) -> Iterator[Recording]:
-    programs = external_programs([serial.space.reply_tree.workers[worker]])
-    run = serial.try_alone(worker, serial.start) if has_request(programs) else None
+    programs = request_programs([serial.space.reply_tree.workers[worker]])
+    run = serial.try_alone(worker, serial.start) if programs else None
     if run is None or not response_in(run.ended) or not any(map(_may_be_middleware, run.steps)):
         return
     steps = tuple(step_of(number, step) for number, step in enumerate(run.steps, 1))
@@ -142,7 +129,7 @@ def _record(serial: SerialExecutions, worker: str, known: _Senders) -> Iterator[
 
 def _cookie_steps(run: SoloRun, cookies: Iterable[str], start: Contents) -> Iterator[Transition]:
     """Yield the steps of another session handler: it selects a session by the client's cookie."""
-    for cookie in (each for each in cookies if _NAME.fullmatch(each.encode())):
+    for cookie in (each for each in cookies if NAME.fullmatch(each.encode())):
         records = (
             each for name in start if cookie in name for each in records_of(name, start[name])
         )
@@ -174,7 +161,7 @@ def _recording(
     table = Request.of(first).target if first.statement else ""
     if table:  # Laravel's session handler may also load the user, which is the application's data.
         sent = [(command, reply) for command, reply in sent if Request.of(command).target == table]
-    names = frozenset[bytes]().union(*(_names_in(c) for c, _ in sent if c.name == "SELECT"))
+    names = frozenset[bytes]().union(*(names_in(c) for c, _ in sent if c.name == "SELECT"))
     replies = defaultdict(list)
     for command, reply in sent:
         replies[signature_of(command, names)].append(reply)
@@ -260,9 +247,9 @@ def _carried(
 ) -> str | None:
     """Say what this state carries from one request to the next, if anything."""
     workers = dict(serial.space.reply_tree.workers)
-    left_out = [*serial.space.store_states.middleware.private, *private]
+    left_out = [*Separation.of(serial.space).private, *private]
     for name in {each.worker for each in private}:
-        workers[name] = external_programs([workers[name]])[0].with_private(left_out)
+        workers[name] = request_programs([workers[name]])[0].with_private(left_out)
     space = StateSpace(workers, stores_of=serial.space)
     orders = _run_orders(SerialExecutions(space, may_idle=False))
     for ours, theirs in zip(chain(*orders), chain(*shared), strict=True):

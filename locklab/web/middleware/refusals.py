@@ -12,7 +12,6 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from itertools import chain
 
 from locklab.engine.invariants.name_guesses import is_session, throttle_keys
 from locklab.engine.invariants.serial.comparison.differences import Difference
@@ -63,24 +62,6 @@ def without_unchanged_sessions(
                 kept |= {change} if change.tables else set()
                 sessions.append(record)
     return history._replace(changes=kept), sessions
-
-
-def has_got_through(
-    serial: SerialExecutions, store_state: int, history: History, worker: str
-) -> bool:
-    """Whether a worker has written all that it writes alone, and any side effect has happened."""
-    if (alone := serial.run_alone(worker, serial.start)) is None:
-        return False
-    if any(event.name == "effect" for event in alone.events) and not history.effects:
-        return False
-    now_ms = serial.now_ms(store_state)
-    work = {
-        record.location
-        for record in chain(*serial.comparison.delta(alone.store_state))
-        if (record.expires_at_ms or math.inf) >= now_ms  # The history forgets an expired key.
-    }
-    written = {each.location for each in history.changes if each.worker == worker}
-    return work - serial.locks <= written
 
 
 def middleware_data(

@@ -22,10 +22,10 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult, SoloRun
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.contents import differences
-from locklab.engine.model.external import external_programs
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.engine.model.store import Key
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.web.middleware.request_program import request_programs
 from locklab.web.middleware.saved_session import SavedSession
 from locklab.web.middleware.separation import Separation
 from locklab.web.middleware.session_keys import read_session
@@ -45,20 +45,20 @@ def _users_by_session(middleware: Separation) -> dict[str, set[str]]:
     return users
 
 
-def sessions_match(
+def compare_sessions(
     serial: SerialExecutions,
     store_state: int,
     endings: Mapping[str, Ended],
     result: SerialResult,
     too_late: Collection[str],
-) -> bool:
-    """Whether the stored sessions mean the same as after a serial run with the same other data.
+) -> Doubt | None:
+    """Object unless the stored sessions mean the same as after a serial run that matches otherwise.
 
     Args:
         too_late: the requests that found their session expired, and so have reset it.
     """
     start, now_ms = serial.contents(serial.start), serial.now_ms(store_state)
-    for name, users in _users_by_session(serial.space.store_states.middleware).items():
+    for name, users in _users_by_session(Separation.of(serial.space)).items():
         keys = [serial.contents(each).get(name) for each in (store_state, result.store_state)]
         has_expired = None in keys and 0 < (start[name].expires_at_ms or 0) <= now_ms
         if has_expired or not users.isdisjoint(too_late):
@@ -66,7 +66,7 @@ def sessions_match(
         ours, theirs = (_changes(start[name], key) for key in keys)
         # The message of a session's only user is compared as a part of its response.
         messages = [theirs.flash if len(users) > 1 else ours.flash]
-        programs = external_programs(serial.space.reply_tree.workers[each] for each in users)
+        programs = request_programs(serial.space.reply_tree.workers[each] for each in users)
         if len({each.route for each in programs}) == 1:
             runs = [run for run in result.runs if run.worker in users]
             refused = users.difference(run.worker for run in runs)
@@ -77,8 +77,8 @@ def sessions_match(
         if ours.unreadable or not any(
             serial.outputs_match(store_state, result.store_state, actual, each) for each in expected
         ):
-            return False
-    return True
+            return SESSIONS_DIFFER
+    return None
 
 
 def may_outdate_message(serial: SerialExecutions, runs: Sequence[SoloRun]) -> bool:
@@ -97,7 +97,7 @@ def _current_messages(serial: SerialExecutions, runs: Sequence[SoloRun]) -> Iter
 def _changes_data(serial: SerialExecutions, run: SoloRun) -> bool:
     assert run.start is not None  # A request runs in one piece.
     old, new = differences(serial.contents(run.start), serial.contents(run.store_state))
-    middleware = (each.written for each in serial.space.store_states.middleware.found)
+    middleware = (each.written for each in Separation.of(serial.space).found)
     return bool((old.keys() | new.keys()).difference(*middleware))
 
 

@@ -1,6 +1,6 @@
 """Leave the state of the middleware out of one comparison, although the search has shared it.
 
-`judge` uses this to see whether only that state keeps a schedule from matching a serial run.
+`session_rules` uses this to see if only that state keeps a schedule from matching a serial run.
 """
 
 from collections.abc import Iterable

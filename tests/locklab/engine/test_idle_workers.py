@@ -20,12 +20,12 @@ class Program(contextlib.nullcontext):
     """The engine takes a worker that is a context manager for an external program."""
 
     real_clock_reason = unchecked = used_seed = causes = None
-    section = unobserved = route = ""
+    section = unobserved = ""
     elsewhere = rejections = ()
-    has_database = has_stubs = may_stay_idle = shares_memory = False
+    has_database = has_stubs = may_stay_idle = serves_request = shares_memory = False
     process_starts = 0
     changed_files = MappingProxyType({})
-    reseeded = find_clock_call = use_middleware = occasion = lambda *_: None
+    reseeded = find_clock_call = occasion = lambda *_: None
 
     def __init__(self, function):
         super().__init__()

@@ -14,8 +14,8 @@ from locklab.engine.invariants.locks.observation import End, Step
 from locklab.engine.invariants.locks.work import Activity
 from locklab.engine.invariants.serial.comparison.differences import Difference
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for, pattern_for_list
-from locklab.engine.invariants.serial.judge import VIOLATED, Case
 from locklab.engine.invariants.serial.options import Options
+from locklab.engine.invariants.serial.rules import VIOLATED, Case
 from locklab.engine.invariants.serial.serializability import SerialExecutions, matching_results
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE

@@ -16,17 +16,9 @@ from locklab.engine.invariants.locks.findings import (
     Mistake,
 )
 from locklab.engine.invariants.locks.observation import End, LockMemory, observe
-from locklab.engine.invariants.serial.judge import (
-    HOLDS,
-    UNDECIDED,
-    VIOLATED,
-    Case,
-    FinalCheck,
-    Judge,
-    Rule,
-    SerialCheck,
-)
+from locklab.engine.invariants.serial.judge import FinalCheck, Judge, SerialCheck
 from locklab.engine.invariants.serial.options import Options
+from locklab.engine.invariants.serial.rules import HOLDS, UNDECIDED, VIOLATED, Case, Rule
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Doubt
 from locklab.engine.search.state_space import State, StateSpace

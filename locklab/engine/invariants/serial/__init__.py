@@ -1,6 +1,8 @@
 """The serializability checks: could running the workers one at a time give this result?
 
 judge            reaches the verdict on a final state, by ordered rules. Start reading here.
+rules            what a rule is, and the case that it reviews
+client_rules     the interface through which the rules about sessions are added
 options          what one comparison ignores, and which serial executions it accepts
 serializability  compares a final state with the results of serial executions
 job_turns        runs queue workers that never exit one job at a time

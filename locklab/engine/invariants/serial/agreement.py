@@ -5,11 +5,11 @@ executions that the check has already run.
 """
 
 from locklab.engine.invariants.data_access import writes_between
+from locklab.engine.invariants.serial.client_rules import ClientRules
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serial.serializability import SerialExecutions, closest_differences
+from locklab.engine.model.extension import extension
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.web.middleware.private_middleware import separate
-from locklab.web.middleware.shared_middleware import Scope
 
 #: These doubts arise only once the data has matched a serial execution.
 _DATA_MATCHED = {
@@ -33,8 +33,11 @@ def record_agreement(
         patterns = finding.retry_with["ignore"]  # without these, the check passed
         assert isinstance(patterns, tuple)
         final.differing.update(patterns)
-    elif isinstance(finding, Doubt) and _blames_only_middleware(finding):
-        state = Ignored(Scope.of(separate(serial).private).patterns, set())
+    elif (
+        isinstance(finding, Doubt)
+        and (blamed := extension(ClientRules).blamed_patterns(serial, finding)) is not None
+    ):
+        state = Ignored(blamed, set())
         written = serial.comparison.delta(store_state).added
         final.differing.update(map(pattern_for, filter(state.covers, written)))
     elif isinstance(finding, str) or (finding and finding.reason not in _DATA_MATCHED):
@@ -58,7 +61,3 @@ def record_agreement(
         and record.location[0] not in serial.comparison.extended_keys
         and not (ignored.covers(record) or record.location in serial.locks)
     )
-
-
-def _blames_only_middleware(doubt: Doubt) -> bool:
-    return doubt.reason is Reason.SHARED_MIDDLEWARE and not doubt.details["rest"]

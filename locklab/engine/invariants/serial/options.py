@@ -6,10 +6,19 @@ user's ignore patterns.
 """
 
 import functools
-from collections.abc import Callable
-from typing import Any, NamedTuple
+from collections.abc import Callable, Collection, Mapping
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from locklab.engine.invariants.serial.late_arrivals import LateArrivals
+from locklab.engine.model.commands import Ended
+from locklab.engine.model.verdict import Doubt
+
+if TYPE_CHECKING:
+    from locklab.engine.invariants.serial.serializability import SerialExecutions, SerialResult
+
+type CompareIgnored = Callable[
+    [SerialExecutions, int, Mapping[str, Ended], SerialResult, Collection[str]], Doubt | None
+]
 
 
 class Options(NamedTuple):
@@ -20,7 +29,9 @@ class Options(NamedTuple):
         late: the workers that started after a pause in the schedule being checked, if any.
         may_stall: whether slow runs count, which cost further runs of a program.
         any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
-        sessions_by_content: whether `ignored` has the sessions, which `sessions` compares instead.
+        compare_ignored: compares some of the `ignored` data in another way. It gets a final store
+            state, the workers' endings, a serial result that matches otherwise, and the workers
+            that came too late, and returns any objection.
         refused: the workers that a lock turned away. Only `correct_lock` sets this and the rest.
         private: the patterns among `ignored` for data that only a refused worker uses.
         unjudged: the workers whose result may differ, because the user accepts that risk.
@@ -32,7 +43,7 @@ class Options(NamedTuple):
     late: LateArrivals | None = None
     may_stall: bool = False
     any_job_order: bool = False
-    sessions_by_content: bool = False
+    compare_ignored: CompareIgnored | None = None
     refused: frozenset[str] = frozenset()
     private: tuple[str, ...] = ()
     unjudged: frozenset[str] = frozenset()
