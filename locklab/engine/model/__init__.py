@@ -7,6 +7,7 @@ emails        recognizes the emails that a program logs or prints
 events        what a worker reports, such as entering a critical section
 store         the interface of a store, and the contents of its snapshots
 external      the interface of an external program, such as a PHP script
+client_state  the interface of what a server keeps for its clients, such as a session
 extension     how the engine gets what it must not import, such as the rules for the web
 conventions   what the engine is told about frameworks' names, files and formats
 adapter       defaults for the members that users' own stores and programs lack
