@@ -1,14 +1,32 @@
 """Find a row lock that protects nothing, because no transaction keeps it."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
+from locklab.command.report.case import Case, Diagnosis
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.trace import Trace
 from locklab.stores.mysql.client_settings import decode_client_settings
 from locklab.stores.transactions import in_transaction_after
 
 
-def autocommitted_locks(trace: Trace) -> Iterator[Exchange]:
+def with_autocommitted_lock(case: Case) -> Diagnosis | None:
+    """Otherwise, the fix would seem to ask for a row lock that the code already has."""
+    if not (race := case.current).anomaly:
+        return None
+    locks = [each.sent for each in _autocommitted_locks(case.trace)]
+    earlier = [each for each in locks if each.number < max(race.steps)]
+    if not earlier:
+        return None
+    lock = next((each for each in earlier if each.number in race.steps), earlier[0])
+    explanation = (
+        f"{race.explanation} {lock.move.worker}'s locking SELECT (step {lock.number}) ran outside "
+        "a transaction."
+    )
+    return replace(race, steps=race.steps | {lock.number}, explanation=explanation)
+
+
+def _autocommitted_locks(trace: Trace) -> Iterator[Exchange]:
     """Yield each SELECT with FOR UPDATE or FOR SHARE that ran outside a transaction."""
     starts = transaction_starts(trace)
     for each in exchanges(trace):

@@ -3,41 +3,21 @@
 For example, `Cache::lock()->get($callback)` skips its callback, and the caller uses the result.
 """
 
-from collections.abc import Iterator
-from typing import NamedTuple
-
+from locklab.command.report.advice import Advice
+from locklab.command.report.case import Case, Diagnosis
 from locklab.command.report.locks import locks_in, uses_of
-from locklab.engine.invariants.locks.leases import LeaseSpan
 from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
 from locklab.engine.model.commands import RAISED, Ended
-from locklab.engine.model.exchanges import Exchange
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.trace import Trace
 from locklab.web.responses.response import response_in
 
 
-class FatalRefusal(NamedTuple):
-    """Another worker's `lock`, and the failed worker's first `attempt` to acquire it."""
-
-    lock: LeaseSpan
-    attempt: Exchange
-
-    @property
-    def steps(self) -> set[int]:
-        return {self.lock.start, self.attempt.sent.number}
-
-    def __str__(self) -> str:
-        worker, name = self.attempt.worker, apply_display_names(self.lock.key)
-        return (
-            f'{worker} did not get "{name}" (step {self.attempt.sent.number}), because '
-            f"{self.lock.worker} held it (step {self.lock.start}). {worker} then failed."
-        )
-
-
-def fatal_refusals(trace: Trace) -> Iterator[FatalRefusal]:
-    """Yield the locks that a worker never got, if the violation is that worker's failure."""
-    if any(step.move.is_fault for step in trace.steps):
-        return
+def busy_lock(case: Case) -> Diagnosis | None:
+    """Find a lock that a worker never got, if the violation is that worker's failure."""
+    if case.has_fault:
+        return None
+    trace = case.trace
     locks = locks_in(trace)
     for lock in locks:
         holders = {each.worker for each in locks if each.key == lock.key}
@@ -46,7 +26,14 @@ def fatal_refusals(trace: Trace) -> Iterator[FatalRefusal]:
                 lock.covers(use.sent.number) and use.reply and is_refusal(use.command, use.reply)
             )
             if is_busy and use.worker not in holders and _has_failed(use.worker, trace):
-                yield FatalRefusal(lock, use)
+                explanation = (
+                    f'{use.worker} did not get "{apply_display_names(lock.key)}" (step '
+                    f"{use.sent.number}), because {lock.worker} held it (step {lock.start}). "
+                    f"{use.worker} then failed."
+                )
+                steps = case.current.steps | {lock.start, use.sent.number}
+                return Diagnosis(steps, Advice.BUSY_LOCK, "busy lock", explanation)
+    return None
 
 
 def _has_failed(worker: str, trace: Trace) -> bool:

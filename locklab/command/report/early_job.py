@@ -7,12 +7,13 @@ from collections.abc import Hashable, Iterator
 from itertools import combinations, product
 from typing import NamedTuple
 
+from locklab.command.report.advice import Advice
+from locklab.command.report.case import Case, Diagnosis, last_writes, quoted
 from locklab.command.report.races import Operation
 from locklab.engine.invariants.locks.work import blocking_read
 from locklab.engine.invariants.name_guesses import is_queue_name
 from locklab.engine.invariants.ownership import members_of
 from locklab.engine.model.exchanges import exchanges
-from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.store import Key, Stream
 from locklab.engine.model.trace import Trace
 
@@ -27,39 +28,44 @@ class Handover(NamedTuple):
     taken: int
 
 
-class EarlyJob(NamedTuple):
-    """The job's `use` of the data came before the sender's `write` took effect."""
-
-    job: Handover
-    write: Operation
-    use: Operation
-
-    @property
-    def is_uncommitted(self) -> bool:
-        return self.write.step < self.job.pushed
-
-    @property
-    def steps(self) -> set[int]:
-        write = self.write
-        return {self.job.pushed, self.job.taken, self.use.step, write.step, write.visible_at}
-
-    def __str__(self) -> str:
-        job, write, use = self
-        data = f'"{apply_display_names(write.target)}"'
-        start = f"{job.sender} queued a job (step {job.pushed}) before it"
-        if self.is_uncommitted:
-            return (
-                f"{start} committed (step {write.visible_at}), so {job.taker} ran the job and read "
-                f"{data} (step {use.step}) without seeing {job.sender}'s write (step {write.step})."
-            )
-        start = f"{start} wrote {data} (step {write.step}). {job.taker} ran the job in between"
-        if use.is_write:
-            return f"{start}, so {job.sender} overwrote the job's result (step {use.step})."
-        return f"{start}, and read the old data (step {use.step})."
+def early_job(case: Case) -> Diagnosis | None:
+    """It replaces a race only if that is between the job and the worker that queued it."""
+    race, damaged = case.current, case.damaged
+    for job, write, use in _early_uses(case.trace, case.accesses):
+        if use.is_write:  # The violation may instead say that the job should still be queued.
+            matters = any(each.target in (use.target, job.queue) for each in damaged)
+        else:
+            matters = any(each.step == use.step for each in case.divergences[:1])
+        if matters and (not race.anomaly or {write.step, use.step} <= race.steps):
+            steps = {job.pushed, job.taken, use.step, write.step, write.visible_at}
+            return _explain(job, write, use, steps | last_writes(damaged))
+    return None
 
 
-def early_jobs(trace: Trace, accesses: list[Operation]) -> Iterator[EarlyJob]:
-    """Yield each job's reads that came too early, and then its writes that were overwritten."""
+def _explain(job: Handover, write: Operation, use: Operation, steps: set[int]) -> Diagnosis:
+    text = f"{job.sender} queued a job (step {job.pushed}) before it"
+    if write.step < job.pushed:
+        text += (
+            f" committed (step {write.visible_at}), so {job.taker} ran the job and read "
+            f"{quoted(write)} (step {use.step}) without seeing {job.sender}'s write (step "
+            f"{write.step})."
+        )
+        return Diagnosis(steps, Advice.AFTER_COMMIT, "job before commit", text)
+    text += f" wrote {quoted(write)} (step {write.step}). {job.taker} ran the job in between"
+    if use.is_write:
+        text += f", so {job.sender} overwrote the job's result (step {use.step})."
+    else:
+        text += f", and read the old data (step {use.step})."
+    return Diagnosis(steps, Advice.DISPATCH_LAST, "job before write", text)
+
+
+def _early_uses(
+    trace: Trace, accesses: list[Operation]
+) -> Iterator[tuple[Handover, Operation, Operation]]:
+    """Yield a job, the sender's write, and the job's use of the data before that took effect.
+
+    A job's reads come first, and then its writes that were overwritten.
+    """
     writes = [each for each in accesses if each.is_write]
     for job in (*_handovers(writes), *_wake_ups(trace)):
         uses = [e for e in accesses if e.worker == job.taker and e.step > job.taken]
@@ -67,7 +73,7 @@ def early_jobs(trace: Trace, accesses: list[Operation]) -> Iterator[EarlyJob]:
         for use, write in product(sorted(uses, key=lambda each: each.is_write), own):
             is_early = use.exchange.completed.number < write.visible_at
             if is_early and (_overwrites(write, use) if use.is_write else use.selects(write)):
-                yield EarlyJob(job, write, use)
+                yield job, write, use
 
 
 def _overwrites(write: Operation, earlier: Operation) -> bool:

@@ -2,11 +2,14 @@
 
 from collections.abc import Iterator
 from itertools import pairwise
-from typing import NamedTuple
 
+from locklab.command.report.advice import Advice
+from locklab.command.report.case import Case, Diagnosis
+from locklab.command.report.divergence import steps_as_in_serial_runs
 from locklab.command.report.races import Operation
 from locklab.engine.invariants.serial.outcome.conflicts import (
     DUPLICATE_KEY,
+    failure_in,
     is_caused_by,
 )
 from locklab.engine.model.commands import RAISED, Ended
@@ -17,26 +20,35 @@ from locklab.sql import POSTGRESQL
 from locklab.web.responses.summary import responses_in
 
 _IN_FAILED_TRANSACTION = "25P02"
+_FOR_DUPLICATES = Advice.HANDLE_DUPLICATE, Advice.IDEMPOTENT_CONSUMER
 
 
-class AbortedTransaction(NamedTuple):
-    """A statement `failed`, and so PostgreSQL `refused` the next one, which may be the COMMIT."""
+def aborted_transaction(case: Case) -> Diagnosis | None:
+    """It does not replace a race that has done its damage regardless of the failed statement."""
+    trace, race = case.trace, case.current
+    has_other_cause = race.anomaly and race.advice not in _FOR_DUPLICATES
+    for failed, refused in _aborts(trace):
+        step, failure = failed.sent.number, failure_in(failed.reply or b"")
+        is_named = failure and is_caused_by(trace.violation, failure)
+        if (is_named or not has_other_cause) and step not in steps_as_in_serial_runs(trace):
+            worker, verb = failed.worker, refused.command.name
+            explanation = (
+                f"{worker} continued after its {failed.command.name} had failed (step {step}). But "
+                f"even a caught error aborts a PostgreSQL transaction, so {worker}'s {verb} (step "
+                f"{refused.sent.number}) "
+                f"{'rolled everything back' if verb == 'COMMIT' else 'failed too'}."
+            )
+            steps = {step, refused.sent.number, *race.steps}
+            advice = Advice.ON_CONFLICT if failure == DUPLICATE_KEY else Advice.CHECKLIST
+            return Diagnosis(steps, advice, "aborted transaction", explanation)
+    return None
 
-    failed: Exchange
-    refused: Exchange
 
-    def __str__(self) -> str:
-        worker, verb = self.failed.worker, self.refused.command.name
-        return (
-            f"{worker} continued after its {self.failed.command.name} had failed (step "
-            f"{self.failed.sent.number}). But even a caught error aborts a PostgreSQL transaction, "
-            f"so {worker}'s {verb} (step {self.refused.sent.number}) "
-            f"{'rolled everything back' if verb == 'COMMIT' else 'failed too'}."
-        )
+def _aborts(trace: Trace) -> Iterator[tuple[Exchange, Exchange]]:
+    """Yield a failed statement and the next one, which PostgreSQL refused. It may be the COMMIT.
 
-
-def aborted_transactions(trace: Trace) -> Iterator[AbortedTransaction]:
-    """Yield those that the worker did not make up for, by using the table again successfully."""
+    A worker makes up for a failure by using the table again successfully.
+    """
     commands = sorted(exchanges(trace), key=lambda each: each.command.session)
     for failed, following in pairwise(commands):
         statement = failed.command.statement
@@ -50,7 +62,7 @@ def aborted_transactions(trace: Trace) -> Iterator[AbortedTransaction]:
             )
             and not _uses_table_again(trace, failed)
         ):
-            yield AbortedTransaction(failed, following)
+            yield failed, following
 
 
 def is_uncaught(trace: Trace, rejected: Operation) -> bool:

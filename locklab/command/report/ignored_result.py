@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from typing import NamedTuple
 
 from locklab.command.report.advice import Advice
+from locklab.command.report.case import Case, Diagnosis, is_damaged
 from locklab.command.report.races import Operation, selected_values, stale_reads
 from locklab.command.report.removals import Removal, failed_removal
 from locklab.engine.invariants.serial.net_changes import has_written
@@ -79,12 +80,21 @@ class IgnoredResult(NamedTuple):
         )
 
 
-def ignored_results(
-    trace: Trace, accesses: list[Operation], is_damaged: Callable[[Operation], bool]
-) -> Iterator[IgnoredResult]:
-    """`is_damaged` tells whether the violation mentions the key or table of an operation."""
-    if any(step.move.is_fault for step in trace.steps):
+def ignored_result(case: Case) -> Diagnosis | None:
+    """It replaces a race only if that lies within work that the worker should have skipped."""
+    anomaly, shown = case.current.anomaly, set(case.current.steps)
+    for each in _ignored_results(case):
+        own = {e.step for e in case.accesses if e.worker == each.refused.worker} & shown
+        if not anomaly or (anomaly == "check-then-act" and own and own <= each.extra):
+            steps = shown | each.steps
+            return Diagnosis(steps, each.advice, each.anomaly, str(each), symptom=each.symptom)
+    return None
+
+
+def _ignored_results(case: Case) -> Iterator[IgnoredResult]:
+    if case.has_fault:
         return
+    trace, accesses = case.trace, case.accesses
     for refused in exchanges(trace):
         removal = failed_removal(refused, accesses)
         if not (winner := removal.winner if removal else _winner(refused, accesses, trace)):
@@ -97,7 +107,7 @@ def ignored_results(
             if serial and each.worker == refused.worker and str(each.command) not in sent
         }
         has_other_race = any(
-            read.target != winner.target and is_damaged(read) and read.step not in extra
+            read.target != winner.target and is_damaged(read, trace) and read.step not in extra
             for read, _ in stale_reads(accesses)
             if read.worker == refused.worker
         )
@@ -106,13 +116,17 @@ def ignored_results(
         start = removal.read.exchange if removal else refused  # An item may be used first.
         own = (each for each in accesses if each.is_write and each.worker == refused.worker)
         writes = [each for each in own if each.step > start.sent.number]
-        work = [e.step for e in writes if is_damaged(e) and (e.step in extra or not serial)]
+        work = [e.step for e in writes if is_damaged(e, trace) and (e.step in extra or not serial)]
         if not any(any(_effects_in(step, refused.worker, trace)) for step in serial):
             later = trace.steps[start.completed.number - 1 :]
             work += (
                 e.number for e in later if any(_effects_in(e.transition, refused.worker, trace))
             )
-        if not removal and is_damaged(winner) and _from_command(refused, refused.worker, serial):
+        if (
+            not removal
+            and is_damaged(winner, trace)
+            and _from_command(refused, refused.worker, serial)
+        ):
             work += (each.step for each in writes)  # Its own change is missing.
         if removal and _only_reports_it(refused.worker, serial, trace):
             work.append(max(e.number for e in trace.steps if e.move.worker == refused.worker))

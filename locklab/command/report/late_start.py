@@ -3,10 +3,11 @@
 It may start late, like a scheduled job's second server, or handle a webhook that arrives again.
 """
 
+from dataclasses import replace
 from itertools import permutations
-from typing import NamedTuple
 
 from locklab.command.report.advice import Advice, Cause
+from locklab.command.report.case import Case, Diagnosis
 from locklab.command.report.races import Operation
 from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.locks.work import key_name
@@ -16,21 +17,14 @@ from locklab.engine.model.trace import Step, Trace
 from locklab.engine.model.violations import Breach
 
 
-class RepeatedRun(NamedTuple):
-    explanation: str
-    steps: set[int]
-    advice: Advice
-    cause: Cause | None
-
-
-def repeated_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
-    """`damage` has the writes to the data that the violation mentions."""
-    if any(step.move.is_fault for step in trace.steps):
+def repeated_run(case: Case) -> Diagnosis | None:
+    if case.has_fault:
         return None
-    return _late_run(trace, damage) or _second_delivery(trace)
+    run = _late_run(case.trace, case.damage) or _second_delivery(case.trace)
+    return run and replace(run, steps=case.current.steps | run.steps)
 
 
-def _late_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
+def _late_run(trace: Trace, damage: list[Operation]) -> Diagnosis | None:
     if len(trace.worker_names) != 2:
         return None
     for first, late in trace.worker_names, trace.worker_names[::-1]:
@@ -44,11 +38,11 @@ def _late_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
             continue
         why, steps, cause = _why_no_key_helped(trace, first, late)
         text = f"{late} started {duration(start.at_ms)} late, and did {first}'s work again. {why}"
-        return RepeatedRun(text, steps, advice, cause)
+        return Diagnosis(steps, advice, "repeated run", text, lock_cause=cause)
     return None
 
 
-def _second_delivery(trace: Trace) -> RepeatedRun | None:
+def _second_delivery(trace: Trace) -> Diagnosis | None:
     """A worker repeated an effect after the others had finished."""
     for first, late in permutations(trace.worker_names, 2):
         own = [step for step in trace.steps if step.move.worker == late]
@@ -58,7 +52,7 @@ def _second_delivery(trace: Trace) -> RepeatedRun | None:
                 f"{late} began after {first} had finished, so this is not a race, and no lock can "
                 f"prevent it. {why}"
             )
-            return RepeatedRun(text, steps, Advice.RECORDED_EVENT, cause)
+            return Diagnosis(steps, Advice.RECORDED_EVENT, "repeated run", text, lock_cause=cause)
     return None
 
 

@@ -1,14 +1,17 @@
-"""Tell deadlocks over a gap, over a shared row lock and over the order of locks apart.
+"""Recognize a deadlock, and whether it is over a gap, a shared row lock or the order of locks.
 
-Each transaction is given as its locking statements, up to the one that waits.
+A transaction is represented by its locking statements, up to the one that waits.
 """
 
 from collections.abc import Container, Iterable, Sequence
 from itertools import combinations, permutations
 from typing import NamedTuple
 
+from locklab.command.report.advice import Advice
+from locklab.command.report.case import Case, Diagnosis
 from locklab.command.report.races import Operation, selected_values
-from locklab.engine.model.exchanges import Exchange
+from locklab.engine.invariants.serial.outcome.conflicts import DEADLOCK, failure_in, is_caused_by
+from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.sql import MYSQL
 
 
@@ -19,7 +22,52 @@ class Upgrade(NamedTuple):
     write: Exchange
 
 
-def gap_locks(
+def deadlock(case: Case) -> Diagnosis | None:
+    trace = case.trace
+    commands = exchanges(trace)
+    victims = [each for each in commands if failure_in(each.reply or b"") == DEADLOCK]
+    if not victims or not is_caused_by(trace.violation, DEADLOCK):  # a retry may have succeeded
+        return None
+    victim = victims[-1]
+    locking: dict[str, list[Exchange]] = {}  # those of each connection's open transaction
+    for each in commands:
+        statement = each.command.statement
+        if statement is None or each.sent.number > victim.completed.number:
+            continue
+        takes_named_lock = any("_lock" in name for name in statement.functions)
+        if statement.verb in ("BEGIN", "START", "COMMIT"):
+            locking.pop(each.command.session, None)
+        elif statement.access.tables_written or statement.access.locks or takes_named_lock:
+            locking.setdefault(each.command.session, []).append(each)
+    steps = {victim.sent.number, *(each.sent.number for own in locking.values() for each in own)}
+    cause, advice = "The workers waited for each other's locks", Advice.RETRY
+    if gaps := _gap_locks(locking.values(), victim, case.accesses):
+        reads = " and ".join(f"{each.worker} (step {each.sent.number})" for each in gaps)
+        cause = (
+            f"{reads} found no row to lock, so neither waited. Each one's gap lock then blocked "
+            "the other's INSERT"
+        )
+    elif upgrades := _competing_upgrades(locking.values(), victim):
+        reads = " and ".join(f"{read.worker} (step {read.sent.number})" for read, _ in upgrades)
+        advice = Advice.EXCLUSIVE_LOCK
+        cause = (
+            f"{reads} both hold a shared lock on the data that they then write. Each waited for "
+            "the other to release it"
+        )
+    elif rival := _rival_for_row(locking.values(), victim):
+        advice = Advice.LOCK_FIRST
+        cause = (
+            f"{rival.worker} (step {rival.sent.number}) and {victim.worker} each waited for the "
+            "other to unlock the same row"
+        )
+    elif _differ_in_order(locking.values()):
+        advice = Advice.DEADLOCK_RETRY
+    abort = f"aborted {victim.worker}'s statement (step {victim.sent.number})"
+    explanation = f"{cause}, so the database {abort}."
+    return Diagnosis(steps, advice, "deadlock", explanation, symptom=f"A deadlock then {abort}")
+
+
+def _gap_locks(
     transactions: Iterable[Sequence[Exchange]], victim: Exchange, accesses: list[Operation]
 ) -> tuple[Exchange, Exchange] | None:
     """Find the statements that locked no row of the table into which both workers then insert.
@@ -45,7 +93,7 @@ def _locks_gap(search: Exchange, insert: Exchange, with_rows: Container[int]) ->
     return bool(is_search) and search.sent.number not in with_rows and _may_overlap(search, insert)
 
 
-def competing_upgrades(
+def _competing_upgrades(
     transactions: Iterable[Sequence[Exchange]], victim: Exchange
 ) -> tuple[Upgrade, Upgrade] | None:
     """Find the victim's upgrade and its rival's."""
@@ -56,7 +104,7 @@ def competing_upgrades(
     return None
 
 
-def rival_for_row(transactions: Iterable[Sequence[Exchange]], victim: Exchange) -> Exchange | None:
+def _rival_for_row(transactions: Iterable[Sequence[Exchange]], victim: Exchange) -> Exchange | None:
     """Find a statement that waits for the victim's row, which neither has asked to lock before."""
     for own, other in permutations(transactions, 2):
         rival, row = other[-1], selected_values(victim.command)
@@ -71,7 +119,7 @@ def rival_for_row(transactions: Iterable[Sequence[Exchange]], victim: Exchange) 
     return None
 
 
-def differ_in_order(transactions: Iterable[Sequence[Exchange]]) -> bool:
+def _differ_in_order(transactions: Iterable[Sequence[Exchange]]) -> bool:
     """Whether one transaction asks last for a lock that another one has asked for earlier."""
     return any(
         any(is_same(each, own[-1]) for each in other[:-1])

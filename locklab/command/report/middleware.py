@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from locklab.command.report.advice import Advice
-from locklab.command.report.diagnosis import Diagnosis, is_damaged
+from locklab.command.report.case import Diagnosis, is_damaged
 from locklab.command.report.races import Operation, operations
 from locklab.command.report.sources import innermost_middleware
 from locklab.engine.model import schedule as moves

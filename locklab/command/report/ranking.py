@@ -3,7 +3,8 @@
 import enum
 from collections.abc import Iterable, Set
 
-from locklab.command.report.diagnosis import Diagnosis, intact_sessions, is_damaged
+from locklab.command.report.case import Diagnosis, is_damaged
+from locklab.command.report.diagnosis import intact_sessions
 from locklab.command.report.divergence import steps_that_differ
 from locklab.command.report.races import Operation, stale_reads
 from locklab.engine.model import schedule as moves

@@ -13,10 +13,15 @@ error 1020 instead. That is a snapshot conflict.
 
 from collections.abc import Iterator
 from itertools import product
-from typing import NamedTuple
 
+from locklab.command.report.advice import Advice
+from locklab.command.report.case import Case, Diagnosis
 from locklab.command.report.races import Operation
-from locklab.engine.invariants.serial.outcome.conflicts import Request
+from locklab.engine.invariants.serial.outcome.conflicts import (
+    SERIALIZATION_FAILURE,
+    Request,
+    is_caused_by,
+)
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.sql_errors import is_snapshot_conflict
 from locklab.engine.model.trace import Trace
@@ -24,24 +29,8 @@ from locklab.stores.mysql.client_settings import decode_client_settings
 from locklab.stores.transactions import in_transaction_after, is_plain_read
 
 
-class StaleSnapshot(NamedTuple):
-    """Four operations, in the order of the example above."""
-
-    first_read: Operation
-    missed: Operation
-    lock: Operation
-    read: Operation
-
-    def __str__(self) -> str:
-        worker = self.read.worker
-        return (
-            f"{worker} took its snapshot with a plain SELECT (step {self.first_read.step}), before "
-            f"it had the row lock (step {self.lock.step}), so its later read (step "
-            f"{self.read.step}) missed {self.missed.worker}'s write (step {self.missed.step})."
-        )
-
-
-def stale_snapshots(trace: Trace, accesses: list[Operation]) -> Iterator[StaleSnapshot]:
+def stale_snapshot(case: Case) -> Diagnosis | None:
+    trace, accesses = case.trace, case.accesses
     writes = [each for each in accesses if each.is_write]
     for transaction in _mysql_transactions(trace):
         if is_snapshot_conflict(transaction[-1].reply):
@@ -57,56 +46,64 @@ def stale_snapshots(trace: Trace, accesses: list[Operation]) -> Iterator[StaleSn
                 and read.selects(missed)
                 and _has_serial_reply(trace, read, (read.worker, missed.worker))
                 and not _has_serial_reply(trace, read, (missed.worker, read.worker))
+                and (damage := case.damage_after(read))
             ):
-                yield StaleSnapshot(plain[0], missed, lock, read)
+                explanation = (
+                    f"{read.worker} took its snapshot with a plain SELECT (step {plain[0].step}), "
+                    f"before it had the row lock (step {lock.step}), so its later read (step "
+                    f"{read.step}) missed {missed.worker}'s write (step {missed.step})."
+                )
+                shown = {each.step for each in (plain[0], missed, lock, read, damage[0])}
+                return Diagnosis(shown, Advice.STALE_SNAPSHOT, "stale snapshot", explanation)
+    return None
 
 
-class SnapshotConflict(NamedTuple):
-    """A statement that got error 1020, and the earlier ones that were rolled back with it."""
-
-    failed: Exchange
-    earlier: list[Exchange]
-
-    @property
-    def _first_read(self) -> Exchange | None:
-        return next((each for each in self.earlier if is_plain_read(each.command.argvs[0])), None)
-
-    @property
-    def tables_written(self) -> set[str]:
-        statements = (each.command.statement for each in (*self.earlier, self.failed))
-        return {table for each in statements if each for table in each.access.tables_written}
-
-    def steps(self, accesses: list[Operation]) -> set[int]:
-        """The read, the error, and the writes to the same table that were committed between."""
-        start, end = (self._first_read or self.failed).sent.number, self.failed.completed.number
-        steps = {start, self.failed.sent.number, end}
-        table = Request.of(self.failed.command).target
-        for each in accesses:
-            same_table = Request.of(each.exchange.command).target == table
-            if each.is_write and same_table and start < each.visible_at <= end:
-                steps |= {each.step, each.visible_at}
-        return steps
-
-    def __str__(self) -> str:
-        worker, read = self.failed.worker, self._first_read
-        since = f"first plain SELECT (step {read.sent.number})" if read else "snapshot"
-        return (
-            f"{worker}'s {self.failed.command.name} (step {self.failed.sent.number}) needed a row "
-            f"that had changed since its {since}. MariaDB rolled back the transaction with error "
-            f"1020, and {worker} did not retry."
-        )
+def snapshot_conflict(case: Case) -> Diagnosis | None:
+    """The violation must name the error, or a table that no race explains and it rolled back."""
+    names_error = is_caused_by(case.trace.violation, SERIALIZATION_FAILURE)
+    damaged = {each.target for each in case.damaged}
+    for transaction in _conflicts(case.trace):
+        statements = filter(None, (each.command.statement for each in transaction))
+        written = {table for each in statements for table in each.access.tables_written}
+        if names_error or (damaged & written and not case.current.anomaly):
+            return _explain_conflict(transaction, case.accesses)
+    return None
 
 
-def snapshot_conflicts(trace: Trace) -> Iterator[SnapshotConflict]:
-    """Yield each conflict after which the worker did not repeat the transaction's first request."""
+def _explain_conflict(transaction: list[Exchange], accesses: list[Operation]) -> Diagnosis:
+    """Show the read, the error, and the writes to the same table that were committed between."""
+    *earlier, failed = transaction
+    read = next((each for each in earlier if is_plain_read(each.command.argvs[0])), None)
+    start, step, end = (read or failed).sent.number, failed.sent.number, failed.completed.number
+    steps, table = {start, step, end}, Request.of(failed.command).target
+    for each in accesses:
+        same_table = Request.of(each.exchange.command).target == table
+        if each.is_write and same_table and start < each.visible_at <= end:
+            steps |= {each.step, each.visible_at}
+    worker, since = failed.worker, f"first plain SELECT (step {start})" if read else "snapshot"
+    text = (
+        f"{worker}'s {failed.command.name} (step {step}) needed a row that had changed since its "
+        f"{since}. MariaDB rolled back the transaction with error 1020, and {worker} did not retry."
+    )
+    symptom = f"{worker} then got error 1020 (step {step})"
+    return Diagnosis(steps, Advice.LOCK_BEFORE_SNAPSHOT, "snapshot conflict", text, symptom=symptom)
+
+
+def earlier_conflict(case: Case) -> Diagnosis | None:
+    """Like a deadlock, the rollback says more than any race that was found after it."""
+    return next((each for each in case.earlier if each.advice is Advice.LOCK_BEFORE_SNAPSHOT), None)
+
+
+def _conflicts(trace: Trace) -> Iterator[list[Exchange]]:
+    """Yield each transaction that got error 1020, unless its first request was then repeated."""
     for transaction in _mysql_transactions(trace):
-        *earlier, last = transaction
+        last = transaction[-1]
         if is_snapshot_conflict(last.reply) and not any(
             Request.of(each.command) == Request.of(transaction[0].command)
             for each in exchanges(trace)
             if each.worker == last.worker and each.sent.number > last.sent.number
         ):
-            yield SnapshotConflict(last, earlier)
+            yield transaction
 
 
 def _mysql_transactions(trace: Trace) -> Iterator[list[Exchange]]:

@@ -5,41 +5,44 @@ ready, and then check whether all its dishes are ready. Neither sees the other's
 so neither marks the order as complete.
 """
 
-from collections.abc import Iterator
 from itertools import combinations
-from typing import NamedTuple
 
-from locklab.command.report.races import Operation, StaleRead, stale_reads
-from locklab.engine.model.formatting import apply_display_names
-
-
-class WriteSkew(NamedTuple):
-    """Each worker's read, with the other's write that it missed."""
-
-    first: StaleRead
-    second: StaleRead
-
-    @property
-    def steps(self) -> set[int]:
-        writes = (each.missed for each in self)
-        return {each.read.step for each in self}.union(*({w.step, w.visible_at} for w in writes))
-
-    def __str__(self) -> str:
-        first, second = (
-            f'{read.worker} read "{apply_display_names(read.target)}" (step {read.step}) without '
-            f"seeing {missed.worker}'s write (step {missed.step})"
-            for read, missed in self
-        )
-        return f"{first}, and {second}. They wrote different rows, so neither had to wait."
+from locklab.command.report import remedies
+from locklab.command.report.advice import Advice
+from locklab.command.report.case import Case, Diagnosis, is_damaged, quoted
+from locklab.command.report.races import Operation, stale_reads
 
 
-def write_skews(accesses: list[Operation]) -> Iterator[WriteSkew]:
-    in_sql = [each for each in accesses if each.exchange.command.statement]
+def write_skew(case: Case) -> Diagnosis | None:
+    in_sql = [each for each in case.accesses if each.exchange.command.statement]
     for first, second in combinations(stale_reads(in_sql), 2):
-        workers = first.read.worker, first.missed.worker
-        is_mutual = workers == (second.missed.worker, second.read.worker)
-        if is_mutual and change_different_rows(first.missed, second.missed):
-            yield WriteSkew(first, second)
+        if (
+            (first.read.worker, first.missed.worker) == (second.missed.worker, second.read.worker)
+            and change_different_rows(first.missed, second.missed)
+            and _matters(first.read, case)
+            and _matters(second.read, case)
+        ):
+            pair = first, second
+            steps = {n for read, w in pair for n in (read.step, w.step, w.visible_at)}
+            reads = ", and ".join(describe_stale_read(*each) for each in pair)
+            explanation = f"{reads}. They wrote different rows, so neither had to wait."
+            advice = remedies.at_isolation_level(case.trace, Advice.PARENT_LOCK, first.read)
+            return Diagnosis(steps, advice, "write skew", explanation)
+    return None
+
+
+def _matters(read: Operation, case: Case) -> bool:
+    """A read must differ from a serial run or, without such runs, concern the damaged data."""
+    if case.trace.serial_runs:
+        return any(each.is_repeated_by(read.exchange) for each in case.divergences)
+    return is_damaged(read, case.trace)
+
+
+def describe_stale_read(read: Operation, missed: Operation) -> str:
+    return (
+        f"{read.worker} read {quoted(read)} (step {read.step}) without seeing "
+        f"{missed.worker}'s write (step {missed.step})"
+    )
 
 
 def change_different_rows(first: Operation, second: Operation) -> bool:
