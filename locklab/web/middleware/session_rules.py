@@ -25,7 +25,7 @@ from locklab.web.middleware.private_middleware import separate
 from locklab.web.middleware.separation import Separation, describe_state
 from locklab.web.middleware.sessions import SESSIONS_DIFFER, compare_sessions
 from locklab.web.middleware.shared_middleware import Scope
-from locklab.web.responses.response import SESSION
+from locklab.web.responses.response import SESSION, is_ignored
 from locklab.web.responses.summary import responses_in
 
 _SURVIVING_MESSAGE = "which flash message stays in a session (each request's own was compared)"
@@ -68,7 +68,7 @@ def changed_session(case: Case) -> Case | None:
     responses = responses_in(case.serial.space.pending(case.state)) if case.stopped else {}
     for worker in sorted(responses.keys() & case.stopped):
         saved = responses[worker].saved_session
-        if saved and saved.spent and not case.serial.comparison.ignored.covers_part(SESSION):
+        if saved and saved.spent and not is_ignored(SESSION, case.serial.comparison.ignored):
             return case.with_finding(_changes_a_retry(f"{saved.spent} in its session", (SESSION,)))
     return None
 

@@ -42,6 +42,7 @@ from locklab.web.responses.response import (
     SESSION,
     Response,
     is_hidden,
+    is_ignored,
     part_label,
     response_in,
 )
@@ -172,7 +173,7 @@ class _Content:
         """The order of keys counts only if they are the same, since an extra one may be ignored."""
         if name.endswith(KEY_ORDER) and set(texts[0].split()) != set(texts[1].split()):
             return False
-        return not ignored.covers_part(name)
+        return not is_ignored(name, ignored)
 
     def _fix_tokens(self, text: str, stored: str) -> str:
         """Quote what only looks like a token, such as a checksum, so that it is not renamed."""

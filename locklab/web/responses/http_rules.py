@@ -15,7 +15,7 @@ from locklab.engine.invariants.serial.serializability import (
 from locklab.engine.model.answer import Answer
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.model.violations import Breach, Violation
-from locklab.web.responses.response import BODY, SESSION, Response, response_in
+from locklab.web.responses.response import BODY, SESSION, Response, is_ignored, response_in
 from locklab.web.responses.summary import compare_responses, responses_in
 
 
@@ -65,7 +65,7 @@ def empty_answer(
     usual = [response_in(r.ended) for each in results for r in each.runs if r.worker == worker]
     missing = [answer.lacks(each) if each else set() for each in usual]
     for part in sorted(set.intersection(*missing) if missing else ()):
-        if serial.comparison.ignored.covers_part(part):
+        if is_ignored(part, serial.comparison.ignored):
             continue
         details = {"worker": worker, "key": lock, "status": str(answer.status), "part": part}
         retry_with: dict[str, str | tuple[str, ...]] = {"ignore": (glob.escape(part),)}

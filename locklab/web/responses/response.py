@@ -17,6 +17,7 @@ from typing import Any
 from urllib.parse import unquote
 
 from locklab.engine.invariants.name_guesses import is_login_page
+from locklab.engine.invariants.serial.comparison.ignored import Ignored
 from locklab.engine.model import redaction
 from locklab.engine.model.answer import Answer
 from locklab.engine.model.commands import Ended
@@ -24,6 +25,7 @@ from locklab.engine.model.formatting import apply_display_names, shortened, stri
 from locklab.engine.model.option_names import has_flag, option
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.timestamps import start_s
+from locklab.engine.model.transitions import matches
 from locklab.engine.model.value_guesses import IN_MESSAGE
 from locklab.web.middleware.saved_session import SavedSession
 from locklab.web.middleware.session_keys import read_django_messages
@@ -115,10 +117,6 @@ class Response(Answer):
 
     def __repr__(self) -> str:
         return f"HTTP {self.quoted()}"
-
-    @property
-    def status_and_target(self) -> str:
-        return self.headline()
 
     def headline(self, mask: Callable[[str], str] = apply_display_names) -> str:
         return f"{self.status} to {mask(self.location)}" if self.location else str(self.status)
@@ -228,6 +226,23 @@ def response_in(ended: Ended) -> Response | None:
 
 def part_label(part: str, worker: str) -> str:
     return f"{part} of {worker}"
+
+
+def is_ignored(part: str, ignored: Ignored) -> bool:
+    """Whether the user has excluded a part. Patterns for the data never match one.
+
+    Parts match as "response.meta.took" (a JSON field, with everything inside it), "header.etag",
+    "cookie.cart" and "sessions" (a session file).
+    """
+    found = {
+        pattern
+        for pattern in ignored.patterns
+        if pattern.partition(".")[0] == part.partition(".")[0]
+        and (pattern == SESSION or "." in pattern)
+        and matches(f"{part.lower()}.", f"{pattern.lower()}.*")
+    }
+    ignored.matched |= found
+    return bool(found)
 
 
 def is_hidden(part: str) -> bool:
