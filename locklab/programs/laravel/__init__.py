@@ -5,7 +5,7 @@ connection       chooses its database connection from those settings
 login            logs a user in by ID with `login.php`
 application.php  creates the application for these two scripts, without starting it
 hooks            loads `packages.php` into the application, and with it the next four
-file_cache.php   gives it a private file cache
+file_cache.php   points its file cache to the private folder of `file_cache.py`
 mail.php         captures its emails
 hashing.php      memoizes its password hashes
 scheduler.php    logs how its scheduled tasks end

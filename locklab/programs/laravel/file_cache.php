@@ -1,5 +1,5 @@
 <?php
-// Moves the file stores of $app into a private folder; see isolation/file_cache.py.
+// Moves the file stores of $app into a private folder; see file_cache.py.
 namespace LockLab;
 
 use Illuminate\Support\Str;

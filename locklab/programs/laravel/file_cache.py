@@ -1,6 +1,6 @@
 """Give Laravel's file cache a private folder, as its Redis and its database have private copies.
 
-The folder stands in for the project's own, and `laravel/file_cache.php` points every file store
+The folder stands in for the project's own, and `file_cache.php` points every file store
 into it. The setup and all workers share it, so a worker finds what the seeder has cached, and
 nothing of the developer's. Reports and `ignore_files` use the usual paths.
 """
