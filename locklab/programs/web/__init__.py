@@ -17,7 +17,7 @@ The modules, starting from the entry point:
     server_process      the server's process, its port and its descendants
     server_pool         lets one PHP server serve many runs
     php_server          tells whether such a server has kept anything from a run
-    icu_state           tells whether such a server has used the intl extension
+    icu_state           finds the memory that shows whether such a server has used intl
     threads             what each of the server's threads is blocked in
     lone_thread         the same at less cost, for a server with one thread
     listeners           finds the ports on which the server listens

@@ -41,7 +41,7 @@ from locklab.programs.determinism.seeding import RandomSource
 from locklab.programs.isolation.shared_files import Run
 from locklab.programs.php.php_settings import IN_MEMORY_SETTINGS, with_opcache
 from locklab.programs.web.application import Application
-from locklab.programs.web.icu_state import IcuState
+from locklab.programs.web.icu_state import find_icu_variables
 from locklab.programs.web.server_process import ServerProcess
 
 #: The extensions that keep nothing between requests, other than connections, which have a
@@ -64,14 +64,15 @@ _HANDLED_SIGNALS = sum(1 << number - 1 for number in (1, 2, 3, 10, 12, 14, 15, 2
 _OPENSSL_SEED = 48, 0  # the size and flags of its call of getrandom(2)
 
 
-class _KernelState(NamedTuple):
-    """What the kernel remembers about a process, and a script can change."""
+class _Snapshot(NamedTuple):
+    """What the kernel and ICU remember about a process, and a script can change."""
 
     descriptors: dict[str, str]
     attributes: tuple[object, ...]
+    icu_variables: dict[range, bytes]
 
     @classmethod
-    def of(cls, pid: int) -> _KernelState:
+    def of(cls, pid: int, icu_addresses: Iterable[range]) -> _Snapshot:
         status = clock.read_proc(f"{pid}/status")
         (ignored_signals,) = _IGNORED_SIGNALS.findall(status)
         attributes = (
@@ -81,7 +82,8 @@ class _KernelState(NamedTuple):
             clock.read_proc(f"{pid}/limits"),
             os.getpriority(os.PRIO_PROCESS, pid),
         )
-        return cls(_descriptors(pid), attributes)
+        icu = {each: clock.read_memory(pid, each.start, len(each)) for each in icu_addresses}
+        return cls(_descriptors(pid), attributes, icu)
 
 
 class PhpServer(ServerProcess):
@@ -100,8 +102,7 @@ class PhpServer(ServerProcess):
         super().__init__(app, replace(launch, command=command, environment=environment))
         self._run_file = self.socket_path.with_suffix(".run")
         self.is_stateless = False
-        self._initial: _KernelState | None = None
-        self._icu: IcuState | None = None
+        self._initial: _Snapshot | None = None
         self._startup_draws = Counter[tuple[int, int]]()
 
     def _environment(self) -> dict[str, str]:
@@ -119,13 +120,13 @@ class PhpServer(ServerProcess):
             return
         super().note_idle()
         self._endpoints = self.own_endpoints()
-        self._initial, self._icu = _KernelState.of(self.pid), IcuState(self.pid)
+        self._initial = _Snapshot.of(self.pid, find_icu_variables(self.pid))
         if self._randomness is not None:
             self._startup_draws = self._randomness.position()
 
     def note_extensions(self, names: Iterable[str]) -> None:
-        assert self._icu is not None
-        known = STATELESS_EXTENSIONS if self._icu.is_visible else STATELESS_EXTENSIONS - {"intl"}
+        assert self._initial is not None
+        known = STATELESS_EXTENSIONS - (set() if self._initial.icu_variables else {"intl"})
         self.is_stateless = all(name.lower().removeprefix("zend ") in known for name in names)
 
     def own_endpoints(self) -> dict[Endpoint, set[int]]:
@@ -154,10 +155,10 @@ class PhpServer(ServerProcess):
         """While it is idle, return whether it is in the state that preceded its first request."""
         draws = self._randomness.position() if self._randomness else self._startup_draws
         has_seeded_openssl = draws[_OPENSSL_SEED] > self._startup_draws[_OPENSSL_SEED]
-        assert self._icu is not None
-        if has_seeded_openssl or self._icu.has_changed():
+        assert self._initial is not None
+        if has_seeded_openssl:
             return False
-        return _KernelState.of(self.pid) == self._initial
+        return _Snapshot.of(self.pid, self._initial.icu_variables) == self._initial
 
     def _clean_up(self) -> None:
         self._run_file.unlink(missing_ok=True)
