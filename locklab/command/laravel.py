@@ -1,6 +1,5 @@
 """The options that a request needs in a Laravel application, and the logins of --as."""
 
-import os
 import re
 from dataclasses import replace
 from functools import partial
@@ -11,22 +10,18 @@ from locklab.command.signals import enforce_time_limit
 from locklab.command.workers import sends_requests, split_names
 from locklab.engine.model.errors import LabkitError
 from locklab.programs.isolation import seccomp
+from locklab.programs.laravel import defaults
 from locklab.programs.laravel.login import Login
-from locklab.programs.laravel.project import Settings, is_project, read_settings
+from locklab.programs.laravel.project import is_project, read_settings
 from locklab.programs.setup_commands import output_of
 from locklab.stores.load_progress import notify
-from locklab.stores.mysql import installation
-from locklab.stores.mysql import server as mysql_server
-from locklab.stores.postgresql import server as postgresql_server
 
-_FRONT_CONTROLLER = "public/index.php"
-_DIALECTS = {"mysql": "mysql", "mariadb": "mariadb", "pgsql": "postgresql"}
 _EXAMPLE = "--as A=1 --as B=2 for two users, or --as 1 for one user's double click"
 
 
 def project_of(options: Options) -> Path | None:
     """Return the folder of the Laravel application that receives the requests, if there is one."""
-    app = Path(options.app or _FRONT_CONTROLLER).expanduser().absolute()
+    app = Path(options.app or defaults.FRONT_CONTROLLER).expanduser().absolute()
     return next(filter(is_project, app.parents[:2]), None)
 
 
@@ -46,18 +41,12 @@ def with_defaults(options: Options) -> Options:
     run = partial(output_of, allow_connect=options.allow_connect, ignore_files=options.ignore_file)
     with enforce_time_limit("The settings of the application were still being read"):
         settings = read_settings(Path.cwd(), run)
-    if settings.sessions == "cookie":  # A wrong flash message would pass.
-        raise LabkitError(
-            "SESSION_DRIVER is cookie, so Lock Lab cannot compare what the users are told. Put "
-            "SESSION_DRIVER=database or SESSION_DRIVER=redis before the command."
-        )
-    # The database is private, so the question that Laravel asks in production does not apply.
-    seed = " --seed" if settings.has_seeder and not options.setup else ""
-    migration = [] if options.sql else [f"php artisan migrate --force{seed}"]
+    defaults.require_stored_sessions(settings)
+    migration = [] if options.sql else [defaults.migration(settings, has_setup=bool(options.setup))]
     chosen = replace(
         options,
-        app=_FRONT_CONTROLLER,
-        dialect=options.dialect or _dialect(settings, has_sql=bool(options.sql)),
+        app=defaults.FRONT_CONTROLLER,
+        dialect=options.dialect or defaults.dialect(settings, has_sql=bool(options.sql)),
         setup=(*migration, *options.setup),
     )
     words = [f"--app {chosen.app}", *(f'--setup "{each}"' for each in migration)]
@@ -65,22 +54,6 @@ def with_defaults(options: Options) -> Options:
         words.insert(1, f"--dialect {chosen.dialect}")
     notify(f"Laravel: {' '.join(words)} (cache: {settings.cache}, sessions: {settings.sessions})")
     return chosen
-
-
-def _dialect(settings: Settings, has_sql: bool) -> str | None:
-    if settings.database in _DIALECTS:
-        return _DIALECTS[settings.database]
-    if settings.database != "sqlite":
-        raise LabkitError(
-            f'The application\'s database is "{settings.database}", which Lock Lab cannot check. '
-            "If its migrations run on another, add --dialect mysql, mariadb or postgresql."
-        )
-    if has_sql:  # The file shows its own dialect.
-        return None
-    has_mysql = os.environ.get(mysql_server.URL) or installation.choose(installation.MARIADB)
-    if not has_mysql and postgresql_server.databases():
-        return "postgresql"
-    return mysql_server.available_product(installation.MARIADB).lower()
 
 
 def logins(options: Options, clients: str) -> list[Login]:

@@ -16,11 +16,8 @@ from pathlib import Path
 from locklab.engine.model.secret_values import as_variables
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.timestamps import EPOCH_S
+from locklab.programs.laravel.project import DRIVER_VARIABLES
 
-_LARAVEL_SETTINGS = (
-    *("CACHE_STORE", "CACHE_DRIVER", "SESSION_DRIVER"),
-    *("QUEUE_CONNECTION", "DB_CONNECTION"),
-)
 _URL_PASSWORD = re.compile(r"://[^:/@]*:(?!\{DB_PASSWORD\}@)([^/@]+(?:@[^\s/@,]*)*)@")
 _VARIABLE = re.compile(r'"\$\{(\w+):\?\}"')
 _arguments: ContextVar[list[str] | None] = ContextVar("arguments", default=None)
@@ -104,7 +101,7 @@ def _is_one_of(name: str, *options: str) -> bool:
 
 def _settings() -> list[str]:
     """A user who has typed these before the command would lose them by pasting the replay."""
-    given = [f"{name}={os.environ[name]}" for name in _LARAVEL_SETTINGS if name in os.environ]
+    given = [f"{name}={os.environ[name]}" for name in DRIVER_VARIABLES if name in os.environ]
     return ["env", *given] if given else []
 
 

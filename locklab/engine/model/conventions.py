@@ -50,5 +50,5 @@ class Conventions(ABC):
     default_passwords: frozenset[str]
 
     @abstractmethod
-    def read_cache_entry(self, value: bytes) -> CacheEntry | None:
+    def read_cache_entry(self, value: bytes, /) -> CacheEntry | None:
         """Unpack a stored value, or return None if it has no such format."""

@@ -1,7 +1,8 @@
 """What only Laravel applications need. The PHP files run in the sandbox.
 
 project          finds the application, and reads its settings with `settings.php`
-connection       chooses its database connection from those settings
+defaults         chooses its dialect and its migration from those settings
+connection       chooses its database connection
 login            logs a user in by ID with `login.php`
 application.php  creates the application for these two scripts, without starting it
 hooks            loads `packages.php` into the application, and with it the next four

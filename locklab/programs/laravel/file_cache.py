@@ -7,6 +7,7 @@ nothing of the developer's. Reports and `ignore_files` use the usual paths.
 
 import os
 import re
+from pathlib import Path
 
 from locklab.engine.isolation.own_files import OWN_FILES, PRIVATE_PREFIX
 
@@ -14,12 +15,17 @@ IN_CACHE = re.compile(r"/storage/framework/cache(/|$)")
 _IN_PRIVATE_FOLDER = re.compile(rf"/{PRIVATE_PREFIX}\w+/(.+)")
 
 
-def environment() -> dict[str, str]:
-    """Return the variable that names the folder."""
+def environment(run_file: Path) -> dict[str, str]:
+    """Return the variables that name the folder, and a run's start-up caches beside its file."""
     folder = OWN_FILES.private_folder()
     # Laravel cannot flush a store whose folder is missing.
     os.makedirs(os.path.join(folder, "storage/framework/cache/data"), exist_ok=True)
-    return {"LABKIT_PRIVATE_FOLDER": folder}
+    # Its cached configuration would override the check's addresses, and its other caches can hold
+    # outdated code. `artisan optimize` also writes to these files instead.
+    return {"LABKIT_PRIVATE_FOLDER": folder} | {
+        f"APP_{cache}_CACHE": str(run_file.with_suffix(f".{cache}.php"))
+        for cache in ("CONFIG", "ROUTES", "EVENTS")
+    }
 
 
 def usual_path(path: str) -> str:

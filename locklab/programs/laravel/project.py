@@ -10,6 +10,10 @@ from typing import NamedTuple
 from locklab.engine.model.errors import LabkitError
 
 ROOT_VARIABLE = "LABKIT_LARAVEL"
+DRIVER_VARIABLES = (
+    *("CACHE_STORE", "CACHE_DRIVER", "SESSION_DRIVER"),
+    *("QUEUE_CONNECTION", "DB_CONNECTION"),
+)
 _START = "labkit settings "
 _AUTOLOADERS = "vendor/autoload.php", "bootstrap/autoload.php"
 
@@ -32,6 +36,11 @@ class Settings(NamedTuple):
 
 def is_project(folder: Path) -> bool:
     return os.path.isfile(folder / "artisan") and os.path.isfile(folder / "bootstrap/app.php")
+
+
+def server_environment(folder: Path) -> dict[str, str]:
+    """Turn off the debug page for a refusal, whose stack trace differs between schedules."""
+    return {"APP_DEBUG": os.environ.get("APP_DEBUG", "false")} if is_project(folder) else {}
 
 
 def read_settings(

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from locklab.engine.model.errors import LabkitError
 from locklab.programs.command_line import parse_command
-from locklab.programs.laravel.project import is_project
+from locklab.programs.laravel.project import server_environment
 
 ROUTER = Path(__file__).resolve().with_name("router.php")
 _EXAMPLES = (
@@ -59,10 +59,7 @@ def _php_server(text: str, root: Path, front_controller: Path | None = None) -> 
         raise LabkitError(f'The application "{text}" needs PHP, but there is no "php" in PATH.')
     settings = [word for setting in _PHP_SETTINGS for word in ("-d", setting)]
     command = "php", *settings, "-S", "127.0.0.1:{PORT}", "-t", str(root)
-    environment = {}
-    if is_project(root.parent):
-        # Laravel's debug page for a refusal has a stack trace, which differs between schedules.
-        environment["APP_DEBUG"] = os.environ.get("APP_DEBUG", "false")
+    environment = server_environment(root.parent)
     if front_controller is None:
         return Application(text, command, environment, is_php=True)
     environment["LABKIT_FRONT_CONTROLLER"] = str(front_controller)

@@ -11,10 +11,10 @@ import sys
 
 import pytest
 
+from locklab.command import laravel
 from locklab.command.explore_options import Options
 from locklab.command.replay_line import command_line
 from locklab.engine.model.errors import LabkitError
-from locklab.programs.laravel import defaults as laravel
 from locklab.programs.web.application import parse_application
 from tests.project.source import ROOT
 

@@ -1,0 +1,43 @@
+"""Choose how to set up a Laravel application, from its settings."""
+
+import os
+
+from locklab.engine.model.errors import LabkitError
+from locklab.programs.laravel.project import Settings
+from locklab.stores.mysql import installation
+from locklab.stores.mysql import server as mysql_server
+from locklab.stores.postgresql import server as postgresql_server
+
+FRONT_CONTROLLER = "public/index.php"
+_DIALECTS = {"mysql": "mysql", "mariadb": "mariadb", "pgsql": "postgresql"}
+
+
+def require_stored_sessions(settings: Settings) -> None:
+    if settings.sessions == "cookie":  # A wrong flash message would pass.
+        raise LabkitError(
+            "SESSION_DRIVER is cookie, so Lock Lab cannot compare what the users are told. Put "
+            "SESSION_DRIVER=database or SESSION_DRIVER=redis before the command."
+        )
+
+
+def migration(settings: Settings, has_setup: bool) -> str:
+    """Return the command that creates the tables, and seeds them unless the user's setup does."""
+    seed = " --seed" if settings.has_seeder and not has_setup else ""
+    # The database is private, so the question that Laravel asks in production does not apply.
+    return f"php artisan migrate --force{seed}"
+
+
+def dialect(settings: Settings, has_sql: bool) -> str | None:
+    if settings.database in _DIALECTS:
+        return _DIALECTS[settings.database]
+    if settings.database != "sqlite":
+        raise LabkitError(
+            f'The application\'s database is "{settings.database}", which Lock Lab cannot check. '
+            "If its migrations run on another, add --dialect mysql, mariadb or postgresql."
+        )
+    if has_sql:  # The file shows its own dialect.
+        return None
+    has_mysql = os.environ.get(mysql_server.URL) or installation.choose(installation.MARIADB)
+    if not has_mysql and postgresql_server.databases():
+        return "postgresql"
+    return mysql_server.available_product(installation.MARIADB).lower()
