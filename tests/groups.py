@@ -46,7 +46,12 @@ GROUPS = {
         "tests/browser/test_stepper.py",
         "tests/browser/test_widgets.py",
     ),
-    "engine": ("tests/locklab/", "tests/lockcourse/bugs/", "tests/generated_locks/"),
+    "engine": (
+        "tests/locklab/",
+        "tests/lockcourse/bugs/",
+        "tests/lockcourse/locks/",
+        "tests/generated_locks/",
+    ),
     "stores": ("tests/locklab/stores/", "tests/locklab/servers/"),
     "programs": ("tests/locklab/programs/", "tests/generated_jobs/"),
     # Long searches that show the manual, the examples and the skill to be right.

@@ -14,7 +14,7 @@ The catalogue:
 
 Reports and reference tables:
     audit      the audit of Python lock libraries that `locklab audit` prints
-    ladder     workers for testing `locklab.locks` against real servers
+    ladder     workers for testing `lockcourse.locks` against real servers
     redis_py   a worker that uses redis-py's lock
     snippets   the code review quiz
     rounds     loads its practice rounds from rounds.toml

@@ -4,7 +4,7 @@ It shows trends, and does not predict the latency of a real system. Requests arr
 at random times. Each occupies a worker (a slot) while it runs and while it sleeps between retries.
 
 Time is in whole milliseconds, as in the checker. Commands take no time, workers never crash, and
-retries use the backoff of `locklab.locks.retries.tries`.
+retries use the backoff of `lockcourse.locks.retries.tries`.
 """
 
 import math
@@ -18,7 +18,7 @@ from typing import Any
 
 from locklab.engine.model.errors import LabkitError
 
-BACKOFF_BASE_MS, BACKOFF_CAP_MS = 50, 1_000  # as in `locklab.locks.retries.tries`
+BACKOFF_BASE_MS, BACKOFF_CAP_MS = 50, 1_000  # as in `lockcourse.locks.retries.tries`
 
 
 @dataclass(slots=True)

@@ -1,4 +1,4 @@
-"""Scenarios for testing the locks in `locklab.locks` against real servers.
+"""Scenarios for testing the locks in `lockcourse.locks` against real servers.
 
 Those locks form a "ladder", in which each rung adds a safeguard to the previous one.
 `locklab.servers.verified_on(RUNGS)` replays the scenarios and compares the results with the model.
@@ -7,7 +7,7 @@ Those locks form a "ladder", in which each rung adds a safeguard to the previous
 from collections.abc import Callable
 from typing import Any
 
-from locklab import locks
+from lockcourse import locks
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import fenced_row
 

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
+from lockcourse.locks import SHORTEST_TTL_MS
 from locklab.engine.model.errors import LabkitError
-from locklab.locks import SHORTEST_TTL_MS
 
 WORKER_NAMES = "ABCD"
 DURATION_MAX_MS = 86_400_000  # one day

@@ -6,8 +6,7 @@ A worker is a function of `me`, the handle through which it reaches Redis and th
 from collections.abc import Callable
 from typing import Any
 
-from locklab.engine.runtime.handles import Me
-from locklab.locks import (
+from lockcourse.locks import (
     COMPARE_AND_DELETE,
     Acquired,
     Busy,
@@ -17,6 +16,7 @@ from locklab.locks import (
     TokenAwareAcquire,
     Unknown,
 )
+from locklab.engine.runtime.handles import Me
 
 KEY, TTL_MS = "lock", 100
 Worker = Callable[[Me], Any]

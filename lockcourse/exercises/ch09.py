@@ -8,11 +8,11 @@ from lockcourse import shop
 from lockcourse.exercises.marking import Mark, mark_for_non_function
 from lockcourse.exercises.running import supervised
 from lockcourse.exercises.tracking import tracked
+from lockcourse.locks import COMPARE_AND_DELETE
 from lockcourse.search_limits import OUT_OF_TIME, SECONDS_MAX, WORK_MAX
 from locklab.engine.model.errors import CheckError
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import sqlite
 
 LOCK = "lock:credit"

@@ -13,10 +13,10 @@ from lockcourse.exercises.php import DB, REDIS, PhpSource, WorkerFactory, grade_
 from lockcourse.exercises.php_worker import PHP_CODE
 from lockcourse.exercises.queue_jobs import database_for, mark_job, no_open_transaction
 from lockcourse.exercises.tracking import tracked
+from lockcourse.locks import COMPARE_AND_DELETE
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.transitions import Transition, renewed_keys
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import COMPARE_AND_DELETE
 
 STOCK = 5
 MIN_TTL_S, MAX_TTL_S = 1, 60

@@ -16,11 +16,11 @@ from dataclasses import dataclass
 from importlib.resources import files
 from typing import Any
 
+from lockcourse.locks import SHORTEST_TTL_MS
 from lockcourse.ttl.confidence import Quantile, proportion_bounds, quantile
 from lockcourse.ttl.files.durations import Durations, read_durations
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import fill, table
-from locklab.locks import SHORTEST_TTL_MS
 
 CLOCK_ERROR = 0.01  #: the assumed drift between two clocks
 DAY_S = 86_400

@@ -1,8 +1,8 @@
 """The TTLs that a slider under the histogram offers, and what each of them costs."""
 
+from lockcourse.locks import SHORTEST_TTL_MS
 from lockcourse.ttl.calculation import Row, TtlChoice, ttl
 from lockcourse.ttl.histogram import Histogram, format_time, recommendation
-from locklab.locks import SHORTEST_TTL_MS
 
 
 class Stops:

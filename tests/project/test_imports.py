@@ -185,7 +185,7 @@ def test_the_course_modules_behind_commands_import_without_the_notebook_packages
     ("code", "names"),
     [
         ("import locklab.engine.model.trace", ["locklab.engine.model.trace"]),
-        ("from locklab import locks, explore", ["locklab.locks", "locklab.explore"]),
+        ("from locklab import sql, explore", ["locklab.sql", "locklab.explore"]),
         ("from . import svg", ["locklab.drawing.svg"]),
         ("from ..engine.replay import replay", ["locklab.engine.replay.replay"]),
         ("def f():\n    from labkit import predict", ["labkit.predict"]),

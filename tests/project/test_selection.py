@@ -40,7 +40,7 @@ def test_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(pat
 @pytest.mark.parametrize(
     ("path", "tests"),
     [
-        ("locklab/locks/__init__.py", "tests/locklab/locks/"),
+        ("locklab/__init__.py", "tests/locklab/engine/"),
         ("locklab/command/result.py", "tests/locklab/programs/test_console.py"),
         ("locklab/programs/worker.py", "tests/locklab/programs/"),
         ("locklab/servers/launcher.py", "tests/locklab/servers/"),

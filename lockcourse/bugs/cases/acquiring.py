@@ -34,13 +34,13 @@ from lockcourse.bugs.workers import (
     without_owner_check,
     without_px,
 )
+from lockcourse.locks import Acquired, CompareAndDelete, LookThenTake, TakeThenExpire
 from locklab.engine.invariants.builtin import (
     freed_after_crash,
     mutual_exclusion,
     only_the_owner_releases,
 )
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Acquired, CompareAndDelete, LookThenTake, TakeThenExpire
 from locklab.stores import sqlite
 
 take_then_expire = lock_worker(lambda me: TakeThenExpire(me.redis, KEY, ttl_ms=TTL_MS))

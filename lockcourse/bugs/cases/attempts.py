@@ -12,6 +12,7 @@ from lockcourse.bugs.case import Case
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import late_release, lock_contended
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, lease_lock, release, without_nx
+from lockcourse.locks import Acquired, TokenAwareAcquire
 from locklab.engine.invariants.builtin import (
     mutual_exclusion,
     no_lost_update,
@@ -19,7 +20,6 @@ from locklab.engine.invariants.builtin import (
     only_the_owner_releases,
 )
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Acquired, TokenAwareAcquire
 
 
 def nested_worker(*, passes_grant: bool) -> Worker:

@@ -35,9 +35,9 @@ from lockcourse.bugs.workers import (
     release,
     storage_writer,
 )
+from lockcourse.locks import Acquired, TokenAwareAcquire
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Acquired, TokenAwareAcquire
 
 # -- F13: the lease is timed from the wrong moment ------------------------------------------------
 

@@ -11,8 +11,8 @@ from lockcourse.bugs.case import Case
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import event_occurred, on_reply
 from lockcourse.bugs.workers import Worker, lease_lock
+from lockcourse.locks import Acquired
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Acquired
 from locklab.stores import sqlite
 
 # -- at most one row per order --------------------------------------------------------------------

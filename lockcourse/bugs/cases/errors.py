@@ -22,10 +22,10 @@ from lockcourse.bugs.rules import (
     overrun,
 )
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, release
+from lockcourse.locks import Acquired, CompareAndDelete, Unknown
 from locklab.engine.invariants.builtin import no_self_deadlock
 from locklab.engine.invariants.vacuity import worker_failure
 from locklab.engine.runtime.handles import Me
-from locklab.locks import Acquired, CompareAndDelete, Unknown
 
 # -- both the body and the release fail -----------------------------------------------------------
 

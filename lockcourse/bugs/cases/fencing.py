@@ -31,9 +31,9 @@ from lockcourse.bugs.workers import (
     storage_writer,
     write,
 )
+from lockcourse.locks import TAKE_AND_COUNT
 from locklab.engine.invariants.builtin import no_stale_write, unique_fencing_tokens
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import TAKE_AND_COUNT
 from locklab.stores import ConnectionLost, fenced_row, service, sqlite, versioned_row
 
 fencing_invariants = [no_stale_write, tokens_never_decrease]

@@ -17,12 +17,12 @@ from lockcourse.bugs.cases.external_calls import ORDER, PAY, paid_at_most_once
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import event_occurred, on_delayed_request, on_reply, on_timeout
 from lockcourse.bugs.workers import Worker, lease_lock
+from lockcourse.locks import Acquired
 from locklab.engine.invariants.builtin import Danger, Invariant
 from locklab.engine.model import schedule
 from locklab.engine.model.commands import CRASHED
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.state_space import Transition
-from locklab.locks import Acquired
 from locklab.stores import ConnectionLost, ServiceTimeout, service, sqlite
 
 # -- one record for each operation ----------------------------------------------------------------

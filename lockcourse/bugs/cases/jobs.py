@@ -22,12 +22,12 @@ from lockcourse.bugs.cases.waiting import long_job, no_failure_without_running
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import lock_contended, reported_events
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, lease_lock, release
+from lockcourse.locks import Acquired, Busy
+from lockcourse.locks.retries import tries
 from locklab.engine.invariants.builtin import Danger, Invariant
 from locklab.engine.model import schedule
 from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Acquired, Busy
-from locklab.locks.retries import tries
 
 # -- F39: a request acquires the lock and a job releases it ---------------------------------------
 

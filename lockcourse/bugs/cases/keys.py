@@ -10,10 +10,10 @@ from lockcourse.bugs.case import Case
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import lock_contended, reported_events, workers_in_section
 from lockcourse.bugs.workers import TTL_MS, Worker, lock_worker
+from lockcourse.locks import COMPARE_AND_DELETE, CompareAndDelete
 from locklab.engine.invariants.builtin import Danger, Invariant, mutual_exclusion, no_lost_update
 from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import COMPARE_AND_DELETE, CompareAndDelete
 
 # -- F36: two keys for one resource, or one key for two -------------------------------------------
 

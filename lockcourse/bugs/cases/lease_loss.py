@@ -30,11 +30,11 @@ from lockcourse.bugs.workers import (
     release,
     write,
 )
+from lockcourse.locks import COMPARE_AND_RENEW, Acquired, Held, LeaseLost, Released, Renewed
 from locklab.engine.invariants.builtin import Invariant, nothing_after_loss
 from locklab.engine.model import resp
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.state_space import Transition
-from locklab.locks import COMPARE_AND_RENEW, Acquired, Held, LeaseLost, Released, Renewed
 from locklab.stores import fenced_row
 
 # -- F09: renewal stops too early -----------------------------------------------------------------

@@ -24,9 +24,9 @@ from lockcourse.bugs.workers import (
     storage_writer,
     write,
 )
+from lockcourse.locks import Held, LeaseLost, Lost, OwnerCheckedRenewal, Renewed
 from locklab.engine.invariants.builtin import mutual_exclusion, one_effect_per_key
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Held, LeaseLost, Lost, OwnerCheckedRenewal, Renewed
 from locklab.stores import sqlite
 
 

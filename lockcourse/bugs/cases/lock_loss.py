@@ -39,10 +39,10 @@ from lockcourse.bugs.workers import (
     without_owner_check,
     write,
 )
+from lockcourse.locks import COMPARE_AND_DELETE, COMPARE_AND_RENEW, CompareAndDelete
 from locklab.engine.invariants.builtin import Danger, mutual_exclusion, only_the_owner_releases
 from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import COMPARE_AND_DELETE, COMPARE_AND_RENEW, CompareAndDelete
 from locklab.stores import fenced_row, redis_server, sqlite
 
 # -- F23: a failover ------------------------------------------------------------------------------

@@ -8,9 +8,9 @@ from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.lock_loss import flushed_while_held
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker
+from lockcourse.locks import COMPARE_AND_DELETE
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import redis_server
 
 SERVERS = ("one", "two", "three")

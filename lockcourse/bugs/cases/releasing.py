@@ -22,9 +22,9 @@ from lockcourse.bugs.workers import (
     raw_lock_worker,
     without_owner_check,
 )
+from lockcourse.locks import Acquired, CheckThenDelete, CompareAndDelete, ConstantValue
 from locklab.engine.invariants.builtin import only_the_owner_releases
 from locklab.engine.runtime.handles import Me
-from locklab.locks import Acquired, CheckThenDelete, CompareAndDelete, ConstantValue
 
 only_owner = only_the_owner_releases.on(KEY)
 

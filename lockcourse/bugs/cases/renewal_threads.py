@@ -11,9 +11,9 @@ from lockcourse.bugs.cases.lease_loss import polling_waiter
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import event_occurred, lock_contended
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker
+from lockcourse.locks import Acquired, Grant, OwnerCheckedRenewal, Renewed
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Acquired, Grant, OwnerCheckedRenewal, Renewed
 
 
 class RenewalThread:

@@ -18,8 +18,8 @@ from lockcourse.bugs.rules import (
     tokens_never_decrease,
 )
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, acquire_with_retry, fenced_lock, release
+from lockcourse.locks import COMPARE_AND_RENEW, Renewed
 from locklab.engine.runtime.handles import Me
-from locklab.locks import COMPARE_AND_RENEW, Renewed
 
 #: Longer than the initial TTL, so that a renewal visibly changes the expiry of the lock it affects.
 RENEWAL_TTL_MS = 2 * TTL_MS

@@ -10,12 +10,12 @@ from lockcourse.bugs.case import Case
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import crashed_holding, event_occurred, lock_contended, survivors_acquire
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, correct_worker, release
+from lockcourse.locks import Acquired, CompareAndDelete, Held, OwnerCheckedRenewal
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.ownership import owner_of, owners
 from locklab.engine.model import resp, schedule
 from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Acquired, CompareAndDelete, Held, OwnerCheckedRenewal
 
 HOUR_MS = 3_600_000
 

@@ -2,7 +2,7 @@
 
 Covers timeouts on acquisition (F14), automatic client retries (F15), timeouts on renewal and
 release (F16), and a request that arrives after its cancellation (F17). The locks from
-`locklab.locks` and from redis-py run unmodified.
+`lockcourse.locks` and from redis-py run unmodified.
 """
 
 import contextlib
@@ -24,16 +24,7 @@ from lockcourse.bugs.rules import (
     trusted_lease_is_held,
 )
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, lock_worker, release
-from locklab.engine.invariants.builtin import (
-    Danger,
-    freed_after_crash,
-    mutual_exclusion,
-    no_self_deadlock,
-)
-from locklab.engine.model import schedule
-from locklab.engine.runtime.handles import Lab, Me
-from locklab.engine.search.state_space import Transition
-from locklab.locks import (
+from lockcourse.locks import (
     Acquired,
     Acquisition,
     Busy,
@@ -45,6 +36,15 @@ from locklab.locks import (
     TokenAwareAcquire,
     Unknown,
 )
+from locklab.engine.invariants.builtin import (
+    Danger,
+    freed_after_crash,
+    mutual_exclusion,
+    no_self_deadlock,
+)
+from locklab.engine.model import schedule
+from locklab.engine.runtime.handles import Lab, Me
+from locklab.engine.search.state_space import Transition
 
 #: Longer than redis-py's default timeout (5 s since version 8), so the lease survives a lost reply.
 LONG_TTL_MS = 20_000

@@ -21,10 +21,10 @@ from lockcourse.bugs.rules import (
     reported_events,
 )
 from lockcourse.bugs.workers import Worker, lease_lock
+from lockcourse.locks import Acquired
 from locklab.engine.invariants.builtin import Danger, no_stale_write, one_effect_per_key
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.state_space import Transition
-from locklab.locks import Acquired
 from locklab.stores import sqlite
 
 

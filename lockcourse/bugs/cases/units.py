@@ -17,9 +17,9 @@ from lockcourse.bugs.workers import (
     release,
     without_owner_check,
 )
+from lockcourse.locks import Acquired, CompareAndDelete
 from locklab.engine.invariants.builtin import mutual_exclusion, only_the_owner_releases
 from locklab.engine.runtime.handles import Me
-from locklab.locks import Acquired, CompareAndDelete
 
 LEASE_S, WORK_S = 10, 5
 

@@ -15,13 +15,13 @@ from lockcourse.bugs.case import Case
 from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import crashed_holding, late_release, lock_contended, reported_events
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, lease_lock, lock_worker
+from lockcourse.locks import Acquired, Acquisition, Busy, NotOwner
+from lockcourse.locks.retries import tries
 from locklab.engine.invariants.builtin import Danger, Invariant, every_waiter_ends
 from locklab.engine.model import resp, schedule
 from locklab.engine.model.commands import CRASHED
 from locklab.engine.model.transitions import Transition, found_lock_held
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.locks import Acquired, Acquisition, Busy, NotOwner
-from locklab.locks.retries import tries
 
 # -- F18: counting contention and errors separately -----------------------------------------------
 

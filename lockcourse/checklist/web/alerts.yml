@@ -1,4 +1,4 @@
-# Your application exports the lock_* metrics, as locklab.locks.metrics does.
+# Your application exports the lock_* metrics, as lockcourse.locks.metrics does.
 # The redis_* metrics come from oliver006/redis_exporter.
 groups:
   - name: redis-locks

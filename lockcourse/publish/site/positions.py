@@ -13,7 +13,7 @@ from locklab.engine.model.lazy import InternTable
 from locklab.engine.search.reply_tree import Node
 from locklab.engine.search.state_space import WORKERS, State, StateSpace
 
-_LOCK_LIBRARY = "locklab.locks"
+_LOCK_LIBRARY = "lockcourse.locks"
 
 
 class _Call(NamedTuple):
@@ -58,7 +58,7 @@ class Positions:
 
     @property
     def lock_methods(self) -> set[CodeType]:
-        """The functions of `locklab.locks` in which a worker has been suspended."""
+        """The functions of `lockcourse.locks` in which a worker has been suspended."""
         scopes = (scope for worker in self._workers for scope in self._scopes(worker))
         return {scope.code for scope in scopes if scope.module.startswith(_LOCK_LIBRARY)}
 

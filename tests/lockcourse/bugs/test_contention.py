@@ -6,9 +6,9 @@ import pytest
 
 from labkit.contention import contend
 from lockcourse.bugs.contention import Job, Pool, load
+from lockcourse.locks import Acquired, CompareAndDelete
+from lockcourse.locks.retries import tries
 from locklab import LabkitError, simulate
-from locklab.locks import Acquired, CompareAndDelete
-from locklab.locks.retries import tries
 
 pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 

@@ -5,9 +5,9 @@ import random
 import pytest
 
 from lockcourse.bugs.lease import lease_run
+from lockcourse.locks import Acquired, CompareAndDelete, Released
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.replay import replay, simulate
-from locklab.locks import Acquired, CompareAndDelete, Released
 
 
 def as_worker(ttl_ms, work_ms):

@@ -11,8 +11,8 @@ from lockcourse.bugs.rules import (
     trusted_lease_is_held,
     writes_in_acquisition_order,
 )
+from lockcourse.locks import COMPARE_AND_DELETE
 from locklab import explore
-from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import fenced_row, service
 
 

@@ -43,7 +43,7 @@ from lockcourse.checklist.view.rules import nesting_warnings, replacement
 from lockcourse.checklist.web.building import FOLDER, bundle, file, page
 from lockcourse.checklist.web.columns import to_columns
 from lockcourse.checklist.web.data import packed
-from locklab.locks.metrics import LockMetrics
+from lockcourse.locks.metrics import LockMetrics
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
 from tests.lockcourse.checklist.test_search import QUERIES, UNRELATED
 from tests.lockcourse.checklist.test_several_rules import two_rules

@@ -7,7 +7,7 @@ from redis import ConnectionError as RedisConnectionError
 from redis import RedisError
 
 from lockcourse.exercises.ch06 import credit_return
-from locklab.locks import COMPARE_AND_DELETE
+from lockcourse.locks import COMPARE_AND_DELETE
 
 pytestmark = [pytest.mark.needs("postgresql"), pytest.mark.sample(2)]
 

@@ -6,7 +6,7 @@ import uuid
 import pytest
 
 from lockcourse.exercises import ch07
-from locklab.locks import COMPARE_AND_DELETE
+from lockcourse.locks import COMPARE_AND_DELETE
 from locklab.stores import ServiceTimeout
 
 pytestmark = pytest.mark.slow(portable=True)

@@ -6,7 +6,7 @@ import pytest
 from redis import RedisError
 
 from lockcourse.exercises import ch06
-from locklab.locks import COMPARE_AND_DELETE
+from lockcourse.locks import COMPARE_AND_DELETE
 
 pytestmark = [pytest.mark.slow, pytest.mark.sample(2)]
 

@@ -9,7 +9,8 @@ from typing import Any
 
 import redis
 
-from locklab import locks, mutual_exclusion, no_self_deadlock, only_the_owner_releases
+from lockcourse import locks
+from locklab import mutual_exclusion, no_self_deadlock, only_the_owner_releases
 from locklab.engine.invariants.builtin import freed_after_crash
 from locklab.engine.model.schedule import FAULTS, RUN, TIME
 from locklab.engine.model.trace import Trace

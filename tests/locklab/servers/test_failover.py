@@ -9,8 +9,8 @@ from dataclasses import replace
 import pytest
 import redis
 
+from lockcourse.locks import Acquired, FencedLease
 from locklab import NotModelled, mutual_exclusion, replay, unique_fencing_tokens
-from locklab.locks import Acquired, FencedLease
 from locklab.servers import ServerGone, replay_on
 from tests.locklab.servers.stress import race
 from tests.locklab.stores.test_extra_redis import majority, nodes

@@ -6,8 +6,8 @@ import pytest
 import redis_lock
 
 from lockcourse.bugs.ladder import RUNGS, on
+from lockcourse.locks import detect_release
 from locklab import LabkitError, mutual_exclusion, only_the_owner_renews, replay
-from locklab.locks import detect_release
 from locklab.servers import available, replay_on, running, verified_on
 from locklab.servers.live_replay import replay_trace
 from locklab.servers.server import RawConnection, UnsupportedCommand

@@ -6,8 +6,8 @@ These tests verify the client behaviour that notebook 07 shows.
 import pytest
 import redis
 
+from lockcourse.locks import Acquired, TokenAwareAcquire
 from locklab import LabkitError
-from locklab.locks import Acquired, TokenAwareAcquire
 from tests.locklab.servers.lossy_proxy import drop_reply
 
 

@@ -8,7 +8,7 @@ from functools import partial
 import pytest
 import redis
 
-from locklab import locks
+from lockcourse import locks
 from locklab.engine.runtime.handles import Me
 from locklab.servers import ServerGone
 from locklab.stores import sqlite

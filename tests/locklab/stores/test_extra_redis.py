@@ -3,8 +3,8 @@
 import pytest
 import redis
 
+from lockcourse.locks import COMPARE_AND_DELETE
 from locklab import explore, mutual_exclusion, replay
-from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import redis_server
 
 NODES = ("one", "two", "three")

@@ -7,10 +7,10 @@ import time
 import pytest
 from redis.lock import Lock
 
+from lockcourse.locks.retries import tries
 from locklab import explore, mutual_exclusion
 from locklab.engine.runtime.virtual_time import virtual_environment
 from locklab.engine.search.reply_tree import ReplyTree
-from locklab.locks.retries import tries
 from tests.locklab.engine.markers import needs_bytecode_analysis
 
 

@@ -5,7 +5,8 @@ from functools import partial
 import pytest
 import redis
 
-from locklab import ScheduleError, explore, locks, mutual_exclusion, replay, unique_fencing_tokens
+from lockcourse import locks
+from locklab import ScheduleError, explore, mutual_exclusion, replay, unique_fencing_tokens
 from tests.locklab.engine.programs import anything, counting, lease
 
 pytestmark = pytest.mark.slow(portable=True)

@@ -4,9 +4,9 @@ import time
 
 import pytest
 
+from lockcourse.locks import COMPARE_AND_DELETE
 from locklab import explore
 from locklab.engine.model.verdict import Reason, Verdict
-from locklab.locks import COMPARE_AND_DELETE
 
 
 def count_slowly(me, work):

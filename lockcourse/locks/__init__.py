@@ -7,4 +7,4 @@ metrics  Prometheus instrumentation for a lock
 So that they can be copied, these modules import nothing from the rest of Lock Lab.
 """
 
-from locklab.locks.ladder import *  # noqa: F403
+from lockcourse.locks.ladder import *  # noqa: F403

@@ -6,18 +6,7 @@ Mutants confirm that each invariant can fail, and the tests check that the hazar
 import pytest
 import redis
 
-from locklab import (
-    LabkitError,
-    NotModelled,
-    explore,
-    freed_after_crash,
-    mutual_exclusion,
-    no_self_deadlock,
-    only_the_owner_releases,
-    only_the_owner_renews,
-    replay,
-)
-from locklab.locks import (
+from lockcourse.locks import (
     Acquired,
     Busy,
     CompareAndDelete,
@@ -31,6 +20,17 @@ from locklab.locks import (
     TokenAwareAcquire,
     Unknown,
     detect_release,
+)
+from locklab import (
+    LabkitError,
+    NotModelled,
+    explore,
+    freed_after_crash,
+    mutual_exclusion,
+    no_self_deadlock,
+    only_the_owner_releases,
+    only_the_owner_renews,
+    replay,
 )
 
 pytestmark = pytest.mark.slow

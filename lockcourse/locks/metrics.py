@@ -19,7 +19,7 @@ from weakref import WeakKeyDictionary
 
 from prometheus_client import REGISTRY, CollectorRegistry, Counter, Histogram
 
-from locklab.locks import Acquisition, Busy, Grant, Release, Renewal, Renewed
+from lockcourse.locks import Acquisition, Busy, Grant, Release, Renewal, Renewed
 
 
 class LockMetrics:

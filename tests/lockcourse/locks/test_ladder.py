@@ -7,16 +7,8 @@ from pathlib import Path
 import pytest
 import redis
 
-import locklab.locks
-from locklab import (
-    explore,
-    freed_after_crash,
-    mutual_exclusion,
-    no_self_deadlock,
-    only_the_owner_releases,
-    replay,
-)
-from locklab.locks import (
+import lockcourse.locks
+from lockcourse.locks import (
     Acquired,
     Busy,
     CheckThenDelete,
@@ -29,6 +21,14 @@ from locklab.locks import (
     Released,
     TakeThenExpire,
     Unknown,
+)
+from locklab import (
+    explore,
+    freed_after_crash,
+    mutual_exclusion,
+    no_self_deadlock,
+    only_the_owner_releases,
+    replay,
 )
 
 TTL_MS = 100
@@ -268,7 +268,7 @@ def test_without_pauses_some_worker_always_does_the_work(variant):
 
 
 def test_the_module_depends_only_on_redis_py():
-    tree = ast.parse(Path(locklab.locks.ladder.__file__).read_text("utf-8"))
+    tree = ast.parse(Path(lockcourse.locks.ladder.__file__).read_text("utf-8"))
     modules = {
         node.module.split(".")[0] for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)
     }

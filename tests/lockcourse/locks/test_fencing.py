@@ -9,6 +9,18 @@ from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 from lockcourse.bugs.rules import holds_lock, loss_detected, reported_events, trusted_lease_is_held
+from lockcourse.locks import (
+    Acquired,
+    Busy,
+    Failed,
+    FencedLease,
+    Grant,
+    Held,
+    LeaseLost,
+    OwnerCheckedRenewal,
+    Renewed,
+    Unknown,
+)
 from locklab import (
     explore,
     freed_after_crash,
@@ -22,18 +34,6 @@ from locklab import (
 )
 from locklab.engine.invariants.builtin import Danger
 from locklab.engine.model.commands import Command
-from locklab.locks import (
-    Acquired,
-    Busy,
-    Failed,
-    FencedLease,
-    Grant,
-    Held,
-    LeaseLost,
-    OwnerCheckedRenewal,
-    Renewed,
-    Unknown,
-)
 from locklab.stores import fenced_row
 
 pytestmark = pytest.mark.slow

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.locks import Acquired, CompareAndDelete, retries
+from lockcourse.locks.retries import tries
 from locklab import explore, mutual_exclusion, simulate
-from locklab.locks import Acquired, CompareAndDelete, retries
-from locklab.locks.retries import tries
 
 
 def asked_at(**settings):

@@ -7,9 +7,9 @@ import pytest
 import redis
 from prometheus_client import CollectorRegistry
 
-from locklab import locks
-from locklab.locks import Acquired, Busy, OwnerCheckedRenewal, Unknown
-from locklab.locks.metrics import LockMetrics, MeasuredLock
+from lockcourse import locks
+from lockcourse.locks import Acquired, Busy, OwnerCheckedRenewal, Unknown
+from lockcourse.locks.metrics import LockMetrics, MeasuredLock
 
 
 class Silent:
