@@ -26,7 +26,6 @@ dependencies:
   - matplotlib-base>=3.10  # without Qt, which would double the download
   - mistune>=3.1
   - numpy>=2.0
-  - prometheus_client>=0.20
   - psycopg>=3.2
   - pygments>=2.18
   - pymysql>=1.1,<1.3

@@ -2,7 +2,6 @@
 
 ladder   a series of locks, from naive to fenced, re-exported by this package
 retries  backoff with jitter
-metrics  Prometheus instrumentation for a lock
 
 So that they can be copied, these modules import nothing from the rest of Lock Lab.
 """

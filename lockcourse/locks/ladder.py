@@ -460,23 +460,6 @@ class Held:
             raise LeaseLost
 
 
-def detect_release(client: redis.Redis) -> ReleaseBy:
-    """Detect which release command the server supports. Call this once at startup.
-
-    It tries each command on a nonexistent key, which changes nothing. A version number would be
-    less reliable, because several products implement the Redis protocol.
-    """
-    probe = Grant(f"no-such-lock:{new_token()}", "nobody", 0.0, None)
-    methods: tuple[ReleaseBy, ...] = ("delex", "delifeq")
-    for method in methods:
-        try:
-            client.execute_command(*_release_command(method, probe))
-        except redis.ResponseError:  # unknown command, or not permitted
-            continue
-        return method
-    return "lua"
-
-
 def _release_command(method: ReleaseBy, grant: Grant) -> tuple[Any, ...]:
     if method == "delex":  # without IFEQ, DELEX deletes unconditionally
         return "DELEX", grant.key, "IFEQ", grant.token

@@ -57,15 +57,6 @@ def most_recently_used(copies: Path) -> Path | None:
     return max(changed, key=lambda path: path.stat().st_mtime, default=None)
 
 
-def strip_outputs(notebook: str) -> str:
-    """Return a notebook's JSON without outputs or execution counts."""
-    content = json.loads(notebook)
-    for cell in content["cells"]:
-        if cell["cell_type"] == "code":
-            cell["outputs"], cell["execution_count"] = [], None
-    return json.dumps(content, indent=1, ensure_ascii=False, sort_keys=True) + "\n"
-
-
 def fingerprint(notebook: str) -> str:
     """Hash a notebook's cells, ignoring their outputs, and the empty ones that Shift+Enter adds.
 

@@ -33,9 +33,9 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from lockcourse.command.checkup import chromium
 from lockcourse.workbook import opening
-from lockcourse.workbook.copies import strip_outputs
 from tests.browser import website
 from tests.browser.firefox import Firefox, firefox
+from tests.lockcourse.workbook.outputs import strip_outputs
 from tests.project.source import ROOT
 from tests.requirements import firefox_path
 

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from lockcourse import bugs as faults
-from lockcourse.publish.site import build_graph, build_site, embedding, pages, previews
+from lockcourse.publish.site import build_site, embedding, pages, previews
 from locklab import LabkitError, only_the_owner_renews
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
@@ -19,6 +19,7 @@ from locklab.drawing.timeline import timeline
 from locklab.engine.model.schedule import Schedule
 from tests.browser.helpers import complaints
 from tests.labkit.traces import prefixed_keys
+from tests.lockcourse.publish.site.graphs import build_graph
 
 pytestmark = pytest.mark.browser
 PUBLISHED = "https://somebody.example/locks"

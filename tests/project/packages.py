@@ -16,7 +16,7 @@ from packaging.utils import canonicalize_name
 from packaging.version import Version
 
 # Dependencies that have a different name on conda-forge.
-CONDA_NAMES = {"matplotlib": "matplotlib-base", "prometheus-client": "prometheus_client"}
+CONDA_NAMES = {"matplotlib": "matplotlib-base"}
 # Listed only in the conda file: pip, and servers that a pip installation gets in another way.
 CONDA_ONLY = {"pip", "redis-server", "postgresql"}
 # The line of the `pip:` section that installs Lock Lab itself.

@@ -220,8 +220,6 @@ def test_the_light_install_checks_a_record_and_builds_the_site(tool):
 
 @pytest.mark.slow
 def test_every_locklab_module_imports_in_the_light_install(tool):
-    """Only the metrics module, which is meant to be copied, also needs prometheus-client."""
-    tool.install("prometheus-client")
     ran = subprocess.run([tool.python, "-I", "-c", IMPORT_ALL], capture_output=True, text=True)
     assert ran.returncode == 0, ran.stderr
     assert "site-packages" in ran.stdout

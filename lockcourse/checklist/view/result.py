@@ -30,7 +30,7 @@ from lockcourse.checklist.code.texts import (
 )
 from lockcourse.checklist.migration import migrate
 from lockcourse.checklist.migration.numbers import ttl_ms
-from lockcourse.checklist.model import UNKNOWN, Recommendation, catalogue, next_questions, recommend
+from lockcourse.checklist.model import UNKNOWN, Recommendation, catalogue, next_questions
 from lockcourse.checklist.model.schema import RECIPE, Answers, Fix, Snippet, for_stack
 from lockcourse.checklist.model.selection import possible
 from lockcourse.checklist.pull_requests import Diff
@@ -42,11 +42,6 @@ from lockcourse.checklist.view.strings import strings
 
 #: The design ID of a Redis lock without renewal, whose TTL must cover the measured work time.
 REDIS_LOCK_DESIGN = "D09"
-
-
-def result_view(answers: Answers) -> View:
-    """The result for answers of any model."""
-    return assemble(recommend(migrate(answers).answers), answers)
 
 
 def record_fields(result: Recommendation) -> View:

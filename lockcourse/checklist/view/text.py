@@ -24,11 +24,6 @@ def printable(text: str) -> str:
     return "".join(character if character.isprintable() else " " for character in text)
 
 
-def result_text(view: View) -> str:
-    """The first screen and the details."""
-    return f"{first_screen_text(view)}\n\n{details_text(view)}".rstrip()
-
-
 def first_screen_text(view: View) -> str:
     """What to change, and what to do about a Redis lock. Long code comes last."""
     lead = view["lead"]

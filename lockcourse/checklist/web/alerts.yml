@@ -1,4 +1,10 @@
-# Your application exports the lock_* metrics, as lockcourse.locks.metrics does.
+# Your application exports these metrics. Their label "lock" is the type of resource, without an ID.
+#   lock_answers_total  counts operations, with the labels "asked" (acquire, renew or release) and
+#                       "answer" (acquired, busy, renewed, lost, released, notowner, failed, or
+#                       unknown if no reply arrived)
+#   lock_tries          a histogram of the attempts per acquisition, with buckets above 10
+#   lock_held_seconds   a histogram of the time from acquire to release, with buckets up to the TTL
+#   lock_expired_total  counts leases that expired before the work finished
 # The redis_* metrics come from oliver006/redis_exporter.
 groups:
   - name: redis-locks

@@ -19,15 +19,3 @@ previews    the pictures that appear when a link is shared
 No server is needed, because the stepper looks up each step in the exported graph. A browser test
 compares its output with the Python stepper.
 """
-
-from typing import TYPE_CHECKING
-
-from locklab.engine.model.lazy import lazy
-
-if TYPE_CHECKING:
-    from lockcourse.publish.site.graph import build_graph as build_graph
-
-_EXPORTS = {"build_graph": ".graph"}
-
-__all__ = sorted(_EXPORTS)
-__getattr__ = lazy(__name__, _EXPORTS)

@@ -128,19 +128,6 @@ def export_case(case: Case, worker: Workers, states_max: int = STATES_MAX) -> Ex
     )
 
 
-def build_graph(case: Case, worker: Workers | None = None, states_max: int = STATES_MAX) -> Graph:
-    """Export the states that are reachable within a case's bounds.
-
-    Args:
-        worker: the worker to run instead of `case.buggy`.
-        states_max: if there are more states, export only those along `case.counterexample`.
-    """
-    export = export_case(case, worker or case.buggy, states_max)
-    if export.complete and export.shortest is None:  # this also checks the coverage condition
-        export.undecided_reason = case.explore(worker or case.buggy).undecided
-    return export.graph()
-
-
 def _run_search(
     bounded_space: BoundedSpace, successors: Callable[[Node], Edges], states_max: int
 ) -> Search[Node]:

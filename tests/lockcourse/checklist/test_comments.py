@@ -10,10 +10,10 @@ from lockcourse.checklist.pull_requests import pull_requests
 from lockcourse.checklist.shared_texts import expand_comments, shared_text
 from lockcourse.checklist.view.lead import step_groups
 from lockcourse.checklist.view.markdown import pull_request
-from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.text import first_screen_text
 from tests.lockcourse.checklist.recipes.lengths import first_screens
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 
 COMMENTS = ["lock_parents", "once_here", "once_in_callback", "finished_later", "send_after_commit"]
 

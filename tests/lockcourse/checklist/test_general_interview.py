@@ -3,7 +3,7 @@
 import pytest
 
 from lockcourse.checklist.model import UNKNOWN, deny, next_questions, recommend
-from lockcourse.checklist.view.result import result_view
+from tests.lockcourse.checklist.views import result_view
 
 STACK = {"stack_framework": "laravel", "stack_database": "mysql", "stack_redis": "yes"}
 STAMPEDE = STACK | {"problem": "recompute", "writes": "redis", "double_run": "wasteful"}

@@ -10,10 +10,9 @@ from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.pull_requests import pull_requests
 from lockcourse.checklist.shared_texts import shared_text
 from lockcourse.checklist.view.lead import listings
-from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.strings import strings
-from lockcourse.checklist.view.text import result_text
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_text, result_view
 
 # A job that says "Never ShouldBeUnique" takes no lock, and "Keep `->block()`" adds none.
 LOCKS = re.compile(

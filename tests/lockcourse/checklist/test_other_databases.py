@@ -6,8 +6,9 @@ import pytest
 
 from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.view.result import pattern_view, result_view, with_shared_steps
+from lockcourse.checklist.view.result import pattern_view, with_shared_steps
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 
 #: These name another database in advice that a reader with MySQL needs too.
 ASIDES = (

@@ -38,15 +38,16 @@ from lockcourse.checklist.review.result import (
 from lockcourse.checklist.search import search
 from lockcourse.checklist.view.document import link
 from lockcourse.checklist.view.markdown import brief, plan, pull_request
-from lockcourse.checklist.view.result import pattern_view, result_view
+from lockcourse.checklist.view.result import pattern_view
 from lockcourse.checklist.view.rules import nesting_warnings, replacement
 from lockcourse.checklist.web.building import FOLDER, bundle, file, page
 from lockcourse.checklist.web.columns import to_columns
 from lockcourse.checklist.web.data import packed
-from lockcourse.locks.metrics import LockMetrics
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
 from tests.lockcourse.checklist.test_search import QUERIES, UNRELATED
 from tests.lockcourse.checklist.test_several_rules import two_rules
+from tests.lockcourse.checklist.views import result_view
+from tests.lockcourse.locks.metrics import LockMetrics
 
 pytestmark = [pytest.mark.needs("node"), pytest.mark.slow]
 SAVED = Path(__file__).with_name("saved")
@@ -339,5 +340,7 @@ def test_alert_rules_use_existing_metrics():
     for histogram in (metrics.tries, metrics.held):
         histogram.labels("x").observe(1)
     exported = {sample.name for metric in registry.collect() for sample in metric.samples}
-    used = set(re.findall(r"\block_\w+", file("alerts.yml")))
+    comment, _, rules = file("alerts.yml").partition("groups:")
+    used = set(re.findall(r"\block_\w+", rules))
     assert used and used <= exported
+    assert {name.removesuffix("_bucket") for name in used} == set(re.findall(r"lock_\w+", comment))

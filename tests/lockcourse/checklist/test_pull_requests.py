@@ -5,11 +5,11 @@ import pytest
 from lockcourse.checklist import decide, record
 from lockcourse.checklist.model.schema import for_stack
 from lockcourse.checklist.pull_requests import pull_requests
-from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.shared_steps import topics
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import complete_code_text
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 
 pytestmark = pytest.mark.slow(portable=True)
 

@@ -4,8 +4,9 @@ import pytest
 
 from lockcourse.checklist.model import catalogue, deny, recommend
 from lockcourse.checklist.search import search
-from lockcourse.checklist.view.result import pattern_view, result_view
+from lockcourse.checklist.view.result import pattern_view
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 
 STUCK = {"problem": "stuck_lock", "trigger": "schedule", "if_busy": "skip", "writes": "unknown"}
 

@@ -9,9 +9,9 @@ from lockcourse.checklist import check_file, load, terminal
 from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.saved import MAX_RULES, changes
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.test_terminal import converse
+from tests.lockcourse.checklist.views import result_view
 
 RENEWAL = next(paths("lock_expires_mid_job"))
 STOCK = next(paths("last_item_oversold"))

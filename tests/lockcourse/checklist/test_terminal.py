@@ -9,9 +9,9 @@ import pytest
 from lockcourse.checklist import check_file, load, terminal
 from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.view.result import result_view
 from locklab.command.report.advice import Advice
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 
 pytestmark = pytest.mark.slow(portable=True)
 

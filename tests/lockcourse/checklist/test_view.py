@@ -6,9 +6,10 @@ from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import UNKNOWN, catalogue, next_questions
 from lockcourse.checklist.model.schema import Fix
 from lockcourse.checklist.view.markdown import pull_request
-from lockcourse.checklist.view.result import pattern_view, result_view
-from lockcourse.checklist.view.text import first_screen_text, result_text
+from lockcourse.checklist.view.result import pattern_view
+from lockcourse.checklist.view.text import first_screen_text
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_text, result_view
 
 
 def test_a_companion_removes_the_limit_that_it_solves_and_adds_all_of_its_own():

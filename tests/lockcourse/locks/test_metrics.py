@@ -9,7 +9,7 @@ from prometheus_client import CollectorRegistry
 
 from lockcourse import locks
 from lockcourse.locks import Acquired, Busy, OwnerCheckedRenewal, Unknown
-from lockcourse.locks.metrics import LockMetrics, MeasuredLock
+from tests.lockcourse.locks.metrics import LockMetrics, MeasuredLock
 
 
 class Silent:

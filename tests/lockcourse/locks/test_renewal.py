@@ -19,7 +19,6 @@ from lockcourse.locks import (
     Renewed,
     TokenAwareAcquire,
     Unknown,
-    detect_release,
 )
 from locklab import (
     LabkitError,
@@ -438,31 +437,3 @@ def test_the_server_can_be_chosen_only_in_setup():
 
     with pytest.raises(LabkitError, match="the server is chosen in the setup"):
         replay(lambda me: me.redis.get("k"), "A", workers="A", check=check)
-
-
-def test_detection_probes_commands_on_an_unused_key():
-    class Client:
-        def __init__(self, *known):
-            self.known, self.asked = known, []
-
-        def execute_command(self, *words):
-            self.asked.append(words)
-            if words[0] not in self.known:
-                raise redis.ResponseError("ERR unknown command")
-            return 0
-
-    assert detect_release(Client()) == "lua"
-    assert detect_release(Client("DELEX", "DELIFEQ")) == "delex"
-    valkey = Client("DELIFEQ")
-    assert detect_release(valkey) == "delifeq"
-    assert [words[0] for words in valkey.asked] == ["DELEX", "DELIFEQ"]
-    assert all(words[1].startswith("no-such-lock:") for words in valkey.asked)
-
-
-def test_detection_does_not_mistake_a_timeout_for_an_old_server():
-    class Silent:
-        def execute_command(self, *words):
-            raise redis.TimeoutError("timed out")
-
-    with pytest.raises(redis.TimeoutError):
-        detect_release(Silent())

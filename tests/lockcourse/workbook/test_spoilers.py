@@ -11,6 +11,7 @@ from labkit import predict
 from lockcourse.workbook import copies
 from lockcourse.workbook.edition import readers_edition
 from lockcourse.workbook.spoilers import END
+from tests.lockcourse.workbook.outputs import strip_outputs
 from tests.lockcourse.workbook.test_copies import NAME, Project
 
 
@@ -110,7 +111,7 @@ def test_a_copy_in_which_the_question_was_run_is_backed_up(project):
 
 
 def test_an_unedited_copy_from_an_earlier_release_gets_the_folds(project):
-    old = copies.strip_outputs(project.original.read_text())
+    old = strip_outputs(project.original.read_text())
     project.mine.write_text(old)
     (project.copies / copies.RECORD).write_text(json.dumps({NAME: copies.fingerprint(old)}))
     project.update()

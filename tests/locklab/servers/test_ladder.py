@@ -6,7 +6,6 @@ import pytest
 import redis_lock
 
 from lockcourse.bugs.ladder import RUNGS, on
-from lockcourse.locks import detect_release
 from locklab import LabkitError, mutual_exclusion, only_the_owner_renews, replay
 from locklab.servers import available, replay_on, running, verified_on
 from locklab.servers.live_replay import replay_trace
@@ -73,19 +72,6 @@ def test_the_table_lists_where_each_lock_was_verified(servers):
             assert table.rows[name][server.name] == len(RUNGS[name][2])
         has_it = understands(server, "valkey 9")
         assert bool(table.rows["release by DELIFEQ"][server.name]) == has_it
-
-
-def test_detect_release_picks_a_supported_command(servers):
-    for server in servers:
-        with server.client() as client:
-            before = client.keys()
-            found = detect_release(client)
-            assert client.keys() == before
-        expected = {"delex": "redis 8.4", "delifeq": "valkey 9", "lua": "redis 7"}[found]
-        assert understands(server, expected)
-        assert (found == "lua") == (
-            not understands(server, "valkey 9") and not understands(server, "redis 8.4")
-        )
 
 
 def test_a_server_without_the_required_commands_is_reported(servers):

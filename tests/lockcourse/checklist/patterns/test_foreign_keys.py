@@ -10,7 +10,6 @@ import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
 from lockcourse.checklist.code.texts import load_text
-from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.shared_steps import ShownCode, shared_steps, topics
 from tests.lockcourse.checklist.patterns.harness.catalogue import scenario, selected_patterns
 from tests.lockcourse.checklist.patterns.harness.databases import open_database, query
@@ -25,6 +24,7 @@ from tests.lockcourse.checklist.patterns.harness.foreign_keys import (
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.lockcourse.checklist.patterns.test_rollbacks import cases, needs
 from tests.lockcourse.checklist.recipes.test_snippet_rollbacks import MODELS, in_an_application
+from tests.lockcourse.checklist.views import result_view
 from tests.requirements import ROOT
 from tests.tiers import repeat_unless
 

@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.lockcourse.checklist.patterns.test_once_only_writes import WRITES
+from tests.lockcourse.checklist.views import result_view
 from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow

@@ -7,7 +7,7 @@ import pytest
 from lockcourse.checklist.code.folders import LANGUAGES, PatternFileError, read
 from lockcourse.checklist.code.rendering import render, select_blocks, sqlite_placeholders
 from lockcourse.checklist.code.texts import load_text, parse_text
-from lockcourse.checklist.code.timeline import load_timeline
+from tests.lockcourse.checklist.views import load_timeline
 
 NESTED = "# if a\n1\n  # if b\n2\n  # endif\n# elif a b\n3\n# else\n4\n# endif\n"
 

@@ -5,7 +5,6 @@ import pytest
 from lockcourse.checklist.code.folders import base_language
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
-from lockcourse.checklist.code.timeline import load_timeline
 from locklab.engine.report import HOLDS
 from tests.lockcourse.checklist.patterns import timelines
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
@@ -23,6 +22,7 @@ from tests.lockcourse.checklist.patterns.harness.model_checker import STORES, mo
 from tests.lockcourse.checklist.patterns.harness.php_runtime import Misuse
 from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
+from tests.lockcourse.checklist.views import load_timeline
 from tests.tiers import repeat_unless
 
 

@@ -19,11 +19,11 @@ from celery import Celery
 from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.text import first_screen_text
 from locklab.servers import running
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 from tests.php_stacks import current_php
 
 pytestmark = pytest.mark.slow

@@ -6,11 +6,11 @@ from urllib.parse import urlsplit
 import pytest
 
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.view.result import result_view
 from locklab.servers import running
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.pull_requests.application import Application, needs
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 from tests.project.source import ROOT
 
 pytestmark = [needs("mysql", "redis"), pytest.mark.slow]

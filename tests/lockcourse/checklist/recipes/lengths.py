@@ -9,8 +9,8 @@ import statistics
 import sys
 
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
+from tests.lockcourse.checklist.views import result_view
 
 #: A screen with more is worth a second look. Never drop or hide a step that prevents a loss for it.
 MAX_STEPS = 6

@@ -5,12 +5,12 @@ import pytest
 from lockcourse.checklist.code.folders import languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.model import catalogue, next_questions
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 from tests.lockcourse.checklist.test_comments import prose
+from tests.lockcourse.checklist.views import result_view
 
 MINUTE, HOUR = 60, 3600
 

@@ -9,11 +9,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.harness.databases import open_database, query
 from tests.lockcourse.checklist.patterns.harness.django_runtime import database_settings, django_db
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.recipes.snippets import snippet_replacing
+from tests.lockcourse.checklist.views import result_view
 
 pytestmark = [pytest.mark.slow, pytest.mark.server]
 

@@ -9,9 +9,9 @@ import pytest
 import redis
 
 from lockcourse.checklist.model import recommend
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import databases, marks, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, redis_url
+from tests.lockcourse.checklist.views import result_view
 
 STACK = {"stack_framework": "django", "stack_database": "postgresql", "stack_redis": "yes"}
 UPSERT = "unique_constraint/upsert"

@@ -3,11 +3,12 @@
 import pytest
 
 from lockcourse.checklist.model import catalogue, next_questions
-from lockcourse.checklist.view.result import pattern_view, result_view
+from lockcourse.checklist.view.result import pattern_view
 from lockcourse.checklist.view.rules import replacement
 from lockcourse.checklist.view.text import first_screen_text
 from tests.lockcourse.checklist.recipes.lengths import faults, first_screens
 from tests.lockcourse.checklist.recipes.paths import STACK_FACTS, paths
+from tests.lockcourse.checklist.views import result_view
 
 
 @pytest.mark.sample(8)

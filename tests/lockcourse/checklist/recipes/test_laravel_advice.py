@@ -6,11 +6,11 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from lockcourse.checklist.view.result import result_view
 from locklab.servers import running
 from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.recipes.snippets import snippet_replacing
+from tests.lockcourse.checklist.views import result_view
 
 pytestmark = pytest.mark.sample(1)
 

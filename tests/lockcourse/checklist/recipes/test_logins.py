@@ -1,7 +1,7 @@
 """The advice on emailed links and on login attempts."""
 
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 
 
 def test_every_fix_for_a_link_consumes_it_on_a_post() -> None:

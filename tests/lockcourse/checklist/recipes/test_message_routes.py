@@ -3,8 +3,8 @@
 import pytest
 
 from lockcourse.checklist.model import deny, recommend
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 
 STACK = {"stack_framework": "php", "stack_database": "mysql", "stack_redis": "yes"}
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
+from tests.lockcourse.checklist.views import result_view
 
 
 def test_the_first_screen_copies_the_whole_migration():

@@ -9,12 +9,12 @@ import pytest
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.lead import listings
-from lockcourse.checklist.view.result import result_view
 from locklab.stores.mysql import installation
 from locklab.stores.mysql.server import start_private_server
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.recipes.snippets import snippet_replacing
+from tests.lockcourse.checklist.views import result_view
 
 NEW_FOLDER = """
 config(['filesystems.default' => 'local']);

@@ -9,11 +9,11 @@ import pytest
 from lockcourse.checklist.code.renaming import identifiers
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
+from tests.lockcourse.checklist.views import result_view
 from tests.tiers import repeat_unless
 
 ANSWERS = {

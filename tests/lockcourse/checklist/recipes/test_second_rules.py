@@ -2,9 +2,9 @@
 
 import pytest
 
-from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.rules import nesting_warnings
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 
 NEITHER_WAY = "cannot share a transaction"
 ONE_WAY = '"{1}" cannot run inside the transaction of "{0}"'

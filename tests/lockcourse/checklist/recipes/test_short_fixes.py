@@ -20,11 +20,11 @@ from urllib.parse import urlsplit
 import pytest
 
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.view.result import result_view
 from locklab.servers import running
 from tests.lockcourse.checklist.patterns.harness.databases import open_database, query, statements
 from tests.lockcourse.checklist.pull_requests.application import Application, needs
 from tests.lockcourse.checklist.recipes import test_django_advice as django_advice
+from tests.lockcourse.checklist.views import result_view
 
 pytestmark = [pytest.mark.slow, pytest.mark.server]
 app, django = django_advice.app, django_advice.django

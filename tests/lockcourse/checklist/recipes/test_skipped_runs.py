@@ -13,12 +13,12 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.review.loading import lock
 from lockcourse.checklist.shared_texts import shared_text
 from lockcourse.checklist.view.lead import listings
-from lockcourse.checklist.view.result import result_view
 from tests.lock_contract.listings import find
 from tests.lock_contract.server import Server
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
 from tests.lockcourse.checklist.recipes.test_queues_and_schedules import run_laravel
+from tests.lockcourse.checklist.views import result_view
 
 Laravel = Callable[..., object]
 needs_laravel = pytest.mark.needs("current-php", "redis-server")

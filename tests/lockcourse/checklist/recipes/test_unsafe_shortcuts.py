@@ -3,7 +3,7 @@
 import pytest
 
 from lockcourse.checklist.model import deny, recommend
-from lockcourse.checklist.view.result import result_view
+from tests.lockcourse.checklist.views import result_view
 
 STACK = {"stack_framework": "django", "stack_database": "postgresql", "stack_redis": "yes"}
 

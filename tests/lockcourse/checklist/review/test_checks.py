@@ -18,12 +18,12 @@ import pytest
 from lockcourse.checklist.review import manual
 from lockcourse.checklist.review.documents import checks, review_markdown, review_text
 from lockcourse.checklist.review.result import review_view
-from lockcourse.checklist.view.result import result_view
 from locklab.stores.mysql import installation
 from locklab.stores.mysql.server import MariaServer, start_private_server
 from locklab.stores.postgresql.server import database_server
 from tests.lockcourse.checklist.running import postgresql_database
 from tests.lockcourse.checklist.test_terminal import converse
+from tests.lockcourse.checklist.views import result_view
 from tests.requirements import linux_only
 
 STUCK = {"lock": "laravel_job", "symptom": "stuck"}

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist.view.result import result_view
 from locklab import explore
 from locklab.stores import mysql
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
+from tests.lockcourse.checklist.views import result_view
 from tests.php_stacks import current_php
 from tests.tiers import repeat_unless
 

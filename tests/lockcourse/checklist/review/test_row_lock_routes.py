@@ -4,9 +4,9 @@ import pytest
 
 from lockcourse.checklist.model import next_questions
 from lockcourse.checklist.search import search
-from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.strings import strings
 from tests.lockcourse.checklist.test_terminal import converse
+from tests.lockcourse.checklist.views import result_view
 
 STACK = ["=Symfony", "=MySQL", ""]
 ROW_LOCK = ["=database row lock", "=data is still wrong", *STACK]

@@ -14,10 +14,11 @@ from lockcourse.bugs.snippets import OPENING
 from lockcourse.bugs.stories import STORIES
 from lockcourse.bugs.symptoms import COMMON, SYMPTOMS
 from lockcourse.checklist.model import next_questions
-from lockcourse.publish.site import build_graph, case_export, embedding, pages
+from lockcourse.publish.site import case_export, embedding, pages
 from lockcourse.publish.site.build_site import build, main, repository
 from lockcourse.publish.site.chapters import CHAPTERS, notebook_for
 from lockcourse.publish.site.front import PAUSES_MS, front
+from tests.lockcourse.publish.site.graphs import build_graph
 from tests.project.source import ROOT
 
 PATTERNS = ROOT / "lockcourse/checklist/patterns"

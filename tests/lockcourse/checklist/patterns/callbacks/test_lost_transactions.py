@@ -9,11 +9,11 @@ import pytest
 
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.shared_steps import STEPS
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
 from tests.lockcourse.checklist.patterns.harness.rollbacks import CONFLICT, DEADLOCK
 from tests.lockcourse.checklist.recipes.paths import paths
+from tests.lockcourse.checklist.views import result_view
 from tests.notebooks.contents import block
 from tests.php_stacks import current_php
 from tests.requirements import php_of

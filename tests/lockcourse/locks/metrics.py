@@ -1,6 +1,6 @@
-"""Export Prometheus metrics for any lock in `ladder.py`.
+"""Export the Prometheus metrics that the checklist's `alerts.yml` describes and uses.
 
-Copy this module together with `ladder.py`. It also requires prometheus-client.
+This shows that an application can record each of them around a lock of `lockcourse.locks`.
 
 How to interpret the metrics:
 
@@ -69,7 +69,7 @@ class MeasuredLock:
     """Wraps a lock and records metrics for its operations.
 
     Args:
-        lock: a lock from `ladder.py`.
+        lock: a lock from `lockcourse.locks`.
         name: the type of resource, such as "invoice". Do not include an ID, because Prometheus
             keeps a time series for each label value.
     """
