@@ -6,15 +6,13 @@ server faults (schedule steps `f`, `e`, `d` and `u`) affect only the main server
 
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING
+
+from redis import Redis
 
 from locklab.engine.model.commands import SendCommand
 from locklab.engine.model.store import Store
 from locklab.engine.redis.store import FakeRedis
 from locklab.engine.runtime.connection import plain_client
-
-if TYPE_CHECKING:
-    from redis import Redis
 
 
 class redis_server:  # noqa: N801  (used like a function)
