@@ -227,7 +227,7 @@ class Criterion:
         """Check every schedule of the worker within the bounds."""
         with interrupts.propagating():
             result = limited(explore, worker, **{**LIMITS, **self.bounds})
-        doubt = result.probe_doubt
+        doubt = next((each for each in result.found_doubts if each not in result.gaps), None)
         if doubt and doubt.reason is Reason.LEASE_OUTLASTED and doubt.schedule:
             # That schedule needs a late start, for which a grader has a criterion of its own.
             return _without(doubt, result)
@@ -270,8 +270,7 @@ class ErrorsAreRetried(Criterion):
 
 
 def _without(doubt: Doubt, result: Exploration) -> Exploration:
-    others = tuple(each for each in result.other_doubts if each != doubt)
-    return replace(result, probe_doubt=next(iter(others), None), other_doubts=others)
+    return replace(result, found_doubts=tuple(e for e in result.found_doubts if e != doubt))
 
 
 def _error_in_normal_run(exploration: Exploration) -> str:

@@ -45,9 +45,4 @@ def trace_to(program: Program, origin: Origin) -> Trace | None:
 def with_traces(result: Exploration, traced: Iterable[Doubt]) -> Exploration:
     """Replace each doubt with the traced one of its kind, whose message describes that trace."""
     by_kind = {doubt.kind: doubt for doubt in traced}
-    first = result.probe_doubt
-    return replace(
-        result,
-        probe_doubt=first and by_kind.get(first.kind, first),
-        other_doubts=tuple(by_kind.get(each.kind, each) for each in result.other_doubts),
-    )
+    return replace(result, found_doubts=tuple(by_kind.get(e.kind, e) for e in result.found_doubts))

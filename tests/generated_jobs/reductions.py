@@ -152,7 +152,7 @@ def search(job: TimedJob, folder: Path, reductions: Mode) -> Search:
             reductions=reductions,
             progress=lambda _: None,
         )
-    assert outcomes and not (result.stop or result.error or result.rejected), str(result)
+    assert outcomes and not (result.stop or result.error or result.gaps), str(result)
     assert result.pauses_reduced == (reductions != "off"), f"{job.name} fell back to exact clocks"
     return Search(frozenset(outcomes), result)
 

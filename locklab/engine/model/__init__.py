@@ -18,7 +18,7 @@ trace         a complete execution, formatted for the user
 exchanges     the commands of a trace, paired with their replies
 verdict       verdicts, doubts, and the reasons why a search stops early
 violations    the facts that a violation states, as fields
-reasons       the code and the sentences of each reason for "undecided"
+reasons       the code, sentences, rank and risk of each reason for "undecided"
 doubts        which of several doubts are worth reporting
 leftovers     what a refused worker has left behind, and the words for it
 timestamps    lease deadlines that are stored as values instead of TTLs

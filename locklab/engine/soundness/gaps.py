@@ -18,8 +18,6 @@ from locklab.engine.search.store_states import StoreStates
 from locklab.engine.soundness.rejected_commands import find_rejected_commands
 from locklab.engine.soundness.unsimulated import find_shared_files, find_unsimulated_resources
 
-#: The reasons to believe that the program keeps its data outside the simulation.
-OUTSIDE_DATA = Reason.UNSIMULATED_RESOURCE, Reason.SHARED_FILE, Reason.DATABASE_UNUSED
 #: The messages of MySQL and PostgreSQL clients that cannot reach a server.
 CONNECTION_ERROR = re.compile(
     r"SQLSTATE\[(HY000\] \[200\d\]|08006)|Can't connect to .*(MySQL|MariaDB)|"

@@ -32,7 +32,7 @@ def test_the_most_specific_doubt_leads_with_its_next_step(stop):
     vague = Doubt(Reason.WORK_MISSING, {"worker": "B"})
     specific = Doubt(Reason.UNGUARDED_WORK, {"worker": "B", "work": "sets n", "key": "lock"})
     found = explore(lambda me: me.redis.incr("n"), check=serializable_outcome)
-    found = replace(found, probe_doubt=vague, other_doubts=(specific,), stop=stop)
+    found = replace(found, found_doubts=(vague, specific), stop=stop)
     result = render_exploration(found)
     title, lead, *_ = result.text(Style()).split("\n\n")
     assert title.startswith("UNDECIDED: Worker B went on as if it had lock, although")

@@ -16,8 +16,9 @@ import pytest
 from locklab import LabkitError, assert_holds, explore, process, replay, request, serializable
 from locklab.__main__ import main
 from locklab.command.replay_line import command_line, using_arguments
-from locklab.engine.invariants.locks.findings import Acceptance, Risk
+from locklab.engine.invariants.locks.findings import Acceptance
 from locklab.engine.model.formatting import excerpt, shortened
+from locklab.engine.model.reasons import Risk
 from locklab.engine.model.redaction import masked, quoted, reading_variables, without_secrets
 from locklab.engine.model.secret_values import remember, without_known_secrets
 from locklab.programs.printed_output import comparable_lines

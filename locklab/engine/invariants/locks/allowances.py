@@ -8,7 +8,7 @@ import glob
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from locklab.engine.invariants.locks.findings import Acceptance, Finding, Flaw, Risk
+from locklab.engine.invariants.locks.findings import Acceptance, Finding, Flaw
 from locklab.engine.invariants.locks.leases import remaining_ms
 from locklab.engine.invariants.locks.observation import End, Step
 from locklab.engine.invariants.locks.work import Activity
@@ -17,6 +17,7 @@ from locklab.engine.invariants.serial.comparison.ignored import pattern_for, pat
 from locklab.engine.invariants.serial.options import Options
 from locklab.engine.invariants.serial.rules import VIOLATED, Case
 from locklab.engine.invariants.serial.serializability import SerialExecutions, matching_results
+from locklab.engine.model.reasons import Risk
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE
 

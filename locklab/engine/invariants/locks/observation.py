@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.locks.critical_section import Action, Context, CriticalSection
 from locklab.engine.invariants.locks.fills import Fill
-from locklab.engine.invariants.locks.findings import Acceptance, Finding, Risk
+from locklab.engine.invariants.locks.findings import Acceptance, Finding
 from locklab.engine.invariants.locks.jobs import Payloads
 from locklab.engine.invariants.locks.leases import (
     Change,
@@ -23,6 +23,7 @@ from locklab.engine.invariants.serial.judge import Judge
 from locklab.engine.invariants.serial.options import Options
 from locklab.engine.invariants.serial.outcome.history import History, track_history
 from locklab.engine.model.commands import Ended, Waiting
+from locklab.engine.model.reasons import Risk
 from locklab.engine.model.redaction import describe_ending
 from locklab.engine.model.schedule import LATE_START, TIME
 from locklab.engine.model.transitions import Transition

@@ -455,4 +455,4 @@ def test_a_retry_loop_returns_to_the_same_state(symmetry):
     )
     assert (found.schedules, found.cut) == (302, 86)
     assert found.runs < 10  # one run per attempt would make 40
-    assert 'may repeat "SET lock ' in found.endless
+    assert 'may repeat "SET lock ' in str(found.retry_loop)

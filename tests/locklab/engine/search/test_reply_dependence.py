@@ -39,4 +39,4 @@ def test_an_ignored_compare_and_set_is_reported_with_and_without_merging(reducti
         me.redis.get("price")
 
     result = explore(sell, check=serializable, reductions=reductions)
-    assert "continued as if it had succeeded" in result.doubt
+    assert "continued as if it had succeeded" in result.undecided

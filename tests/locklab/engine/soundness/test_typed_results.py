@@ -56,7 +56,7 @@ def test_a_verdict_compares_and_prints_as_its_string():
     for render in (str, repr, format, json.dumps):
         assert render(result.verdict) == render("holds within bounds")
     assert result.cause is None and result.stop is None
-    for name in ("doubt", "undecided", "stopped", "failed", "endless"):
+    for name in ("undecided", "stopped"):
         assert getattr(result, name) == ""
 
 
@@ -70,9 +70,9 @@ def test_a_doubt_carries_a_schedule_and_options_that_expose_the_bug():
 
 def test_one_result_renders_for_each_front_end():
     result = explore(renew_once, check=freed_after_crash.on("lock"))
-    assert result.doubt.endswith('To try a crash, add faults="!".')
+    assert result.undecided.endswith('To try a crash, add faults="!".')
     with using_flags(FLAGS):
-        assert result.doubt.endswith('To try a crash, add --faults "!".')
+        assert result.undecided.endswith('To try a crash, add --faults "!".')
     assert result.why_inconclusive(advice=False).endswith("no worker crashed.")
 
 
@@ -83,6 +83,10 @@ def test_a_custom_need_may_yield_text_which_is_never_edited():
     assert result.cause == Doubt(Reason.CUSTOM_NEED, {"message": message})
     with using_flags(FLAGS):
         assert result.why_inconclusive(advice=False) == message
+
+
+def test_a_reason_explains_only_one_that_exists():
+    assert {reason.entry.explains for reason in Reason} <= {"", *Reason}
 
 
 def test_every_reason_has_a_message_and_a_next_step():

@@ -367,7 +367,9 @@ def test_an_unbounded_retry_is_reported_when_the_search_gives_up():
 
     found = explore(worker, check=only_the_owner_releases, faults="!", moves_max=40)
     assert (found.verdict, found.stopped) == ("gave up", "moves_max=40")
-    assert 'may repeat "SET lock ' in found.endless and found.retry_loop.problem in str(found)
+    assert 'may repeat "SET lock ' in str(found.retry_loop) and found.retry_loop.problem in str(
+        found
+    )
 
 
 def test_a_waiter_that_never_reads_again_is_named():
@@ -379,7 +381,7 @@ def test_a_waiter_that_never_reads_again_is_named():
 
     found = explore(worker, check=only_the_owner_releases, moves_max=40, reductions="off")
     assert found.verdict == "gave up" and found.retry_loop.reason == "endless_sleep"
-    assert 'After "SET lock ' in found.endless
+    assert 'After "SET lock ' in str(found.retry_loop)
 
 
 @pytest.mark.slow(portable=True)
@@ -518,4 +520,6 @@ def test_a_lock_that_always_raises_for_its_holder_is_undecided():
 
     found = explore(worker, check=only_the_owner_releases, pauses=0)
     assert found.verdict == "undecided"
-    assert found.doubt.endswith("even when it runs alone: RuntimeError: the timer has not begun.")
+    assert found.undecided.endswith(
+        "even when it runs alone: RuntimeError: the timer has not begun."
+    )
