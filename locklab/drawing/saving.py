@@ -7,7 +7,7 @@ import re
 from string import Template
 
 from locklab.drawing.sequence import sequence
-from locklab.drawing.svg import escape, read_asset, show_control_characters
+from locklab.drawing.svg import escape, html_table, read_asset, show_control_characters
 from locklab.drawing.timeline import outcome, timeline
 from locklab.engine.model.formatting import clock_time
 from locklab.engine.model.trace import RENDERERS, Trace
@@ -75,24 +75,11 @@ def heading(trace: Trace) -> str:
 
 def steps_table(trace: Trace) -> str:
     """The steps as an HTML table."""
-    head = "".join(f'<th scope="col">{name}</th>' for name in _COLUMNS)
-    rows = "".join(
-        "<tr>"
-        + "".join(
-            f"<td>{escape(cell)}</td>"
-            for cell in (
-                step.number,
-                step.move,
-                clock_time(step.at_ms),
-                step.command,
-                step.reply,
-                "; ".join(step.notes),
-            )
-        )
-        + "</tr>"
-        for step in trace.steps
+    rows = (
+        (s.number, s.move, clock_time(s.at_ms), s.command, s.reply, "; ".join(s.notes))
+        for s in trace.steps
     )
-    return f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>"
+    return html_table(_COLUMNS, rows)
 
 
 def escape_markdown(text: str) -> str:

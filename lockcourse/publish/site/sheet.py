@@ -1,13 +1,12 @@
 """Generate the printable handout and the pull request checklist from chapter 10's questions."""
 
 import sys
-from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
 from lockcourse.bugs import named
 from lockcourse.publish.site.frame import read_asset
-from locklab.drawing.svg import escape
+from locklab.drawing.svg import html_table
 
 
 class Question(NamedTuple):
@@ -75,8 +74,7 @@ BUGS = (
 
 def sheet() -> str:
     """Return the handout as a self-contained HTML page that prints on two sides of A4."""
-    questions = "".join(_row(question) for question in QUESTIONS)
-    bugs = "".join(_row((bug.name, named(bug.case).counterexample, bug.effect)) for bug in BUGS)
+    bugs = [(bug.name, named(bug.case).counterexample, bug.effect) for bug in BUGS]
     return (
         '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
         '<meta name="viewport" content="width=device-width, initial-scale=1">'
@@ -85,11 +83,12 @@ def sheet() -> str:
         "<section><h1>Six review questions</h1>"
         "<p>Enforce the invariant where the data is stored. Use a Redis lock to avoid duplicate "
         "work, and assume that it will occasionally have two holders.</p>"
-        f"{_table(('Question', 'What to check'), questions)}</section>\n"
+        f"{html_table(('Question', 'What to check'), QUESTIONS)}</section>\n"
         "<section><h1>Ten common bugs</h1>"
         "<p>In a schedule, A or B means that this worker runs its next command, t means that time "
         "passes, A? is a lost reply, and A! is a crash.</p>"
-        f"{_table(('Bug', 'Failing schedule', 'What happens'), bugs)}</section>\n</body></html>\n"
+        f"{html_table(('Bug', 'Failing schedule', 'What happens'), bugs)}</section>\n"
+        "</body></html>\n"
     )
 
 
@@ -104,15 +103,6 @@ def review() -> str:
         for number, question in enumerate(QUESTIONS, 1)
     ]
     return "\n".join(["# Six review questions for locking code", "", introduction, "", *items, ""])
-
-
-def _row(fields: Iterable[str]) -> str:
-    return "<tr>" + "".join(f"<td>{escape(field)}</td>" for field in fields) + "</tr>"
-
-
-def _table(titles: Iterable[str], rows: str) -> str:
-    head = "".join(f'<th scope="col">{title}</th>' for title in titles)
-    return f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>"
 
 
 def main(folder: str) -> None:

@@ -254,7 +254,8 @@ class Process:
         self.clock_was_read = self.used_exact_time = False
         self.comparisons, self.pending_comparisons = [], 0
         self._clock_reads = 0
-        with watchdog.guard(self.name, BUSY_LOOP_LIMIT_S), _gc_disabled():
+        # A collection would run unrelated destructors inside the worker.
+        with watchdog.guard(self.name, BUSY_LOOP_LIMIT_S), gc_disabled():
             if isinstance(reply, Waiting):
                 self.threads[thread - 1].pending = reply
             elif thread:
@@ -520,8 +521,8 @@ def _run_to_outcome(work: Callable[[], Any]) -> Ended:
 
 
 @contextlib.contextmanager
-def _gc_disabled() -> Iterator[None]:
-    """Disable garbage collection, which would run unrelated destructors inside the worker."""
+def gc_disabled() -> Iterator[None]:
+    """Keep the garbage collector from running any finalizer inside the block."""
     enabled = gc.isenabled()
     gc.disable()
     try:
