@@ -16,7 +16,6 @@ from html.parser import HTMLParser
 from typing import Any
 from urllib.parse import unquote
 
-from locklab.engine.invariants.name_guesses import is_login_page
 from locklab.engine.invariants.serial.comparison.ignored import Ignored
 from locklab.engine.model import redaction
 from locklab.engine.model.answer import Answer
@@ -48,6 +47,7 @@ _MESSAGE_FIELDS = ("message", "detail", "error", "title")
 #: The refusals that tell a client to retry, if necessary after reloading.
 _RETRY_STATUSES = 408, 409, 412, 423, 425, 429, 503
 _NO_SESSION = 401, 419  # Laravel answers 419 if a form's token is not in the session
+_LOGIN_PAGE = re.compile(r"[^?]*\b(log|sign)[-_]?in\b", re.IGNORECASE)
 
 
 @dataclass(frozen=True, repr=False)
@@ -195,7 +195,12 @@ class Response(Answer):
 
     @property
     def asks_to_log_in(self) -> bool:
-        return self.status in _NO_SESSION or is_login_page(self.location)
+        return self.status in _NO_SESSION or self.leads_to_login
+
+    @property
+    def leads_to_login(self) -> bool:
+        """Whether the path of a redirect's target is named like a login page."""
+        return bool(_LOGIN_PAGE.match(self.location))
 
     def resembles(self, other: Response) -> bool:
         return self.status == other.status and self._message == other._message

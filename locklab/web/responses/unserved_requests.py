@@ -8,13 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from locklab.engine.invariants.data_access import Write, writes_between
 from locklab.engine.invariants.incidental import moves_timestamp
-from locklab.engine.invariants.name_guesses import (
-    explain_guess,
-    is_cache,
-    is_log,
-    is_login_page,
-    is_session,
-)
+from locklab.engine.invariants.name_guesses import explain_guess, is_cache, is_log, is_session
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model import resp
 from locklab.engine.model.errors import LabkitError
@@ -70,7 +64,7 @@ def describe_unserved(runs: Sequence[SoloRun]) -> str | None:
         if any(map(_does_work, runs)):  # a sign-up, for example, redirects to the login page too
             return None
         advice = f"{_REDIRECTED} {describe_clock()}"
-        if is_login_page(first.location):
+        if first.leads_to_login:
             advice = likely_cause(first.status)
         guess = explain_guess(write.record for write in _writes(runs[0]))
         advice = f"{advice} {guess}".rstrip()
