@@ -199,7 +199,7 @@ class Response(Answer):
 
     @property
     def leads_to_login(self) -> bool:
-        """Whether the path of a redirect's target is named like a login page."""
+        """Whether the path of a redirect's target is named like a login page, which is a guess."""
         return bool(_LOGIN_PAGE.match(self.location))
 
     def resembles(self, other: Response) -> bool:
