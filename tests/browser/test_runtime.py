@@ -169,6 +169,15 @@ def test_stack_switching_gives_the_same_output(page, name):
     assert_same_as_native(page, globals()[name])
 
 
+@pytest.mark.parametrize("dialect", ["MYSQL", "POSTGRESQL", "SQLITE"])
+def test_each_sql_dialect_is_shipped(page, dialect):
+    source = (
+        "from locklab.sql import parse, tokens\n"
+        f"print(parse('UPDATE t SET n = n + 1 WHERE id = 1', tokens.{dialect}).access)"
+    )
+    assert_same_as_native(page, source)
+
+
 def test_a_mark_quotes_the_readers_line_and_not_that_of_a_library(page):
     source = (
         "from labkit import exercises\n"
@@ -226,6 +235,10 @@ def test_a_name_error_has_its_line_and_a_suggestion(page):
             "asyncio",
         ),
         ("import subprocess\nsubprocess.run(['true'])", "real processes"),
+        (
+            "from labkit import assert_holds, process\nassert_holds(process('buy'))",
+            "real processes",
+        ),
         ("try:\n    import matplotlib\nexcept Exception:\n    pass", "matplotlib"),
         ("def spend(me, *_):\n    import yaml\nexercises.ch02.export_lock(spend, spend)", "yaml"),
         ("from labkit import predict", "widgets"),

@@ -1,7 +1,7 @@
 """Compile the modules that the course uses, so that readers' browsers do not have to.
 
-This runs in Pyodide at build time; see `web/precompile.mjs`. Any other module still works, because
-its source is shipped.
+This runs in Pyodide at build time; see `web/precompile.mjs`. Any other module still works if
+`library` ships its source.
 """
 
 import importlib
@@ -12,6 +12,7 @@ import sys
 import zipfile
 
 from lockcourse.publish.browser import startup
+from locklab.engine.model.extension import IMPLEMENTATIONS
 
 #: These are imported with their direct submodules.
 _PACKAGES = (
@@ -28,6 +29,7 @@ _MODULES = (
     "labkit.database_setting",
     "lockcourse.bugs.contention_picture",
     "lockcourse.stress",
+    "sqlglot.dialects.mysql",
     "sqlglot.dialects.postgres",
     "sqlglot.dialects.sqlite",
 )
@@ -43,6 +45,8 @@ def precompile(stdlib_target: str) -> None:
             importlib.import_module(module.name)
     for name in _MODULES:
         importlib.import_module(name)
+    for name in IMPLEMENTATIONS.values():  # the engine imports these in its first check
+        pkgutil.resolve_name(name)
     _write_stdlib(stdlib_target)
 
 

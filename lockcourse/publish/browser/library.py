@@ -20,23 +20,30 @@ DEPENDENCIES = ("fakeredis", "h11", "psycopg", "redis", "sortedcontainers", "sql
 
 _ROOT = Path(__file__).parents[3]
 _PACKAGES = ("labkit", "lockcourse", "locklab")
-#: The source of these large packages is left out where there is bytecode for it.
-_BYTECODE_ONLY = ("fakeredis/", "redis/", "sqlglot/")
+#: The source of these packages is left out where there is bytecode for it.
+_BYTECODE_ONLY = ("fakeredis/", "h11/", "redis/", "sortedcontainers/", "sqlglot/")
+#: These have a module for each SQL dialect. Only those that `bytecode` imports are shipped.
+_ONLY_IF_COMPILED = tuple(
+    f"sqlglot/{name}/" for name in ("dialects", "executor", "generators", "parsers", "typing")
+)
 #: No cell needs these.
-_OMITTED = tuple(
-    f"lockcourse/{name}/"
-    for name in (
-        "checklist",
-        "command",
-        "publish/book",
-        "publish/browser/license_texts",
-        "publish/browser/web",
-        "publish/kit",
-        "publish/site",
-        "workbook/examples",
-        "workbook/jupyter",
-        "workbook/notebooks",
-    )
+_OMITTED = (
+    "lockcourse/bugs/cases/",
+    "lockcourse/bugs/stories.toml",
+    "lockcourse/bugs/symptoms.toml",
+    "lockcourse/checklist/",
+    "lockcourse/command/",
+    "lockcourse/publish/book/",
+    "lockcourse/publish/browser/license_texts/",
+    "lockcourse/publish/browser/package-lock.json",
+    "lockcourse/publish/browser/web/",
+    "lockcourse/publish/kit/",
+    "lockcourse/publish/site/",
+    "lockcourse/workbook/examples/",
+    "lockcourse/workbook/jupyter/",
+    "lockcourse/workbook/notebooks/",
+    "locklab/command/report/",
+    "locklab/skills/",
 )
 
 
@@ -65,13 +72,15 @@ def write(content: Mapping[str, bytes], node_modules: Path, folder: Path) -> Non
 
 def _with_bytecode(content: Mapping[str, bytes], library: Path) -> dict[str, bytes]:
     """Add the files that Pyodide has left in the `__pycache__` folders of `library`."""
-    shipped = dict(content)
+    shipped = {
+        name: data for name, data in content.items() if not name.startswith(_ONLY_IF_COMPILED)
+    }
     for path in sorted(library.rglob("*.pyc")):
         cached = path.relative_to(library)
         name, pyc = cached.as_posix(), path.read_bytes()
         if name.startswith(_BYTECODE_ONLY):
             source = (cached.parents[1] / f"{cached.name.partition('.')[0]}.py").as_posix()
-            del shipped[source]
+            shipped.pop(source, None)
             name = f"{source}c"
         shipped[name] = pyc[:4] + UNCHECKED + pyc[4 + len(UNCHECKED) :]
     return shipped
