@@ -18,7 +18,7 @@ from locklab.engine.model.formatting import clock_time, undefined_in_caller
 from locklab.engine.model.redaction import reading_variables
 from locklab.engine.model.schedule import Move, Schedule, thread_name
 from locklab.engine.model.trace import Step, Trace, step_of
-from locklab.engine.program import Program, ProgramOptions, Setup, reject_unknown
+from locklab.engine.program import Program, ProgramOptions, Setup, listing_options, reject_unknown
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.state_space import (
@@ -243,6 +243,7 @@ def executing(program: Program, faults: Sequence[str] = moves.FAULTS) -> Iterato
             space.close()
 
 
+@listing_options
 def replay(
     worker: Worker | Mapping[str, Worker],
     schedule: str | Iterable[Move],
@@ -301,6 +302,7 @@ def _replay(program: Program, schedule: Schedule, partial: bool, faults: Sequenc
         return trace if trace.broken else replace(trace, doubt=doubt)
 
 
+@listing_options
 def simulate(
     worker: Worker | Mapping[str, Worker],
     *,

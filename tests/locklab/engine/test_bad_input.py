@@ -3,6 +3,7 @@
 No test here may hang: the watchdog or a search bound must stop every endless worker.
 """
 
+import inspect
 import itertools
 import re
 import signal
@@ -749,7 +750,8 @@ def test_misspelled_keyword_is_named(function, arguments, message):
     assert str(error.value) == f"{function.__name__}() got an unexpected keyword argument {message}"
 
 
-def test_help_describes_every_program_option():
-    assert [
-        name for name in ProgramOptions.__optional_keys__ if f" {name}: " not in explore.__doc__
-    ] == []
+@pytest.mark.parametrize("function", [explore, replay, simulate])
+def test_help_lists_and_describes_every_program_option(function):
+    for name in ProgramOptions.__optional_keys__:
+        assert name in inspect.signature(function).parameters
+        assert f" {name}: " in explore.__doc__
