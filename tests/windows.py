@@ -24,6 +24,7 @@ SUPPORTED = (
     "tests/locklab/engine/",
     "tests/locklab/sql/",
     "tests/locklab/stores/postgresql/test_windows_folder.py",
+    "tests/locklab/web/middleware/",
     "tests/project/test_checkup.py",
     "tests/project/test_lab.py",
     "tests/project/test_static_analysis.py",
