@@ -235,10 +235,7 @@ def test_a_name_error_has_its_line_and_a_suggestion(page):
             "asyncio",
         ),
         ("import subprocess\nsubprocess.run(['true'])", "real processes"),
-        (
-            "from labkit import assert_holds, process\nassert_holds(process('buy'))",
-            "real processes",
-        ),
+        ("from labkit import assert_holds\nassert_holds('php buy.php')", "does not have"),
         ("try:\n    import matplotlib\nexcept Exception:\n    pass", "matplotlib"),
         ("def spend(me, *_):\n    import yaml\nexercises.ch02.export_lock(spend, spend)", "yaml"),
         ("from labkit import predict", "widgets"),
