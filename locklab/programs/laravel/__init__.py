@@ -5,8 +5,9 @@ defaults         chooses its dialect and its migration from those settings
 connection       chooses its database connection
 login            logs a user in by ID with `login.php`
 application.php  creates the application for these two scripts, without starting it
-hooks            loads `packages.php` into the application, and with it the next four
+hooks            loads `packages.php` into the application, and with it the next five
 file_cache.php   points its file cache to the private folder of `file_cache.py`
+lotteries.php    turns off its random cleanups of sessions and locks
 mail.php         captures its emails
 hashing.php      memoizes its password hashes
 scheduler.php    logs how its scheduled tasks end

@@ -9,6 +9,7 @@ use Illuminate\Foundation\PackageManifest;
 
 return (static function ($app): array {
     require __DIR__ . '/file_cache.php';
+    require __DIR__ . '/lotteries.php';
     require __DIR__ . '/mail.php';
     require_once __DIR__ . '/hashing.php';
     require __DIR__ . '/scheduler.php';
