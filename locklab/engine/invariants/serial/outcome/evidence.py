@@ -150,6 +150,20 @@ class Evidence:
         serial_ending = self._baseline.classify(self.worker, self.run.ended)
         return serial_ending is Ending.REFUSED or self._baseline.skips_work(self.run)
 
+    def failed_second_check(self) -> bool:
+        """Whether it got as far as a row lock, although its serial run refuses it too.
+
+        It must succeed when it runs first. Otherwise its refusal may be the work, as for a wrong
+        guess at a code that allows only one.
+        """
+        alone, classify = self._baseline.alone(self.worker), self._baseline.classify
+        if not (self.conflicts.has_locked_rows and self.run and alone):
+            return False
+        return (
+            classify(self.worker, alone.ended) is Ending.SUCCEEDED
+            and classify(self.worker, self.run.ended) is Ending.REFUSED
+        )
+
     def may_have_shared_work(self) -> bool:
         """Workers that skip what another has claimed divide the work as no serial run does."""
         if self.run is None or not self.ended.how == self.run.ended.how == RETURNED:

@@ -217,8 +217,12 @@ LEFT_OUT = (
 ENDS_OTHERWISE = (
     Row(~SUCCEEDED, lambda w: w.faulted, EXCUSED,
         "An injected fault hit it.", "after an injected failure"),
-    Row(REFUSED, lambda w: w.lost_needless_work() and w.has_other_message(), EXCUSED,
-        "It met a conflict, and its work is not needed.", AFTER_CONFLICT),
+    Row(REFUSED,
+        lambda w: (w.lost_needless_work() or w.failed_second_check()) and w.has_other_message(),
+        EXCUSED,
+        "It met a conflict, and its work is not needed. Or it succeeds when it runs first, was "
+        "refused after a locking read such as `FOR UPDATE`, and is refused in the serial run too.",
+        AFTER_CONFLICT),
     Row(FAILED, lambda w: w.timed_out() and w.lost_needless_work() and w.has_other_message(),
         EXCUSED,
         "It gets 5xx after a lock timeout, and its work is not needed.",

@@ -33,6 +33,7 @@ class Conflicts(NamedTuple):
         statement: the statement that it is in the middle of, if that takes two steps.
         busy: the keys whose latest request was refused while they held another worker's value.
         waited_for: those among them whose request before that was refused too.
+        has_locked_rows: whether it has read rows under a lock, as with FOR UPDATE.
     """
 
     refusals: frozenset[tuple[Request, Request | None]] = frozenset()
@@ -42,6 +43,7 @@ class Conflicts(NamedTuple):
     statement: Command | None = None
     busy: frozenset[str] = frozenset()
     waited_for: frozenset[str] = frozenset()
+    has_locked_rows: bool = False
 
 
 class History(NamedTuple):
@@ -130,6 +132,8 @@ def _after_reply(own: Conflicts, command: Command, reply: bytes) -> Conflicts:
         return own._replace(failure=(cause, request))
     if own.failure and own.failure[1] == request:
         own = own._replace(failure=None)
+    if command.statement and command.statement.access.locks_result:
+        own = own._replace(has_locked_rows=True)
     refusals = dict(own.refusals)
     if request.target:
         refusals.pop(request, None)

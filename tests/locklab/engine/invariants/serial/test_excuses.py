@@ -9,7 +9,7 @@ import pytest
 from locklab import explore, serializable, serializable_outcome
 from locklab.engine.invariants.serial.outcome.excuses import as_markdown
 from locklab.engine.model.commands import FailedAfterResponse
-from locklab.stores import sqlite
+from locklab.stores import mariadb, sqlite
 from locklab.web.responses.response import Response
 
 HOLDS = "holds within bounds"
@@ -118,3 +118,41 @@ def test_only_the_data_names_the_row_that_decided(on_duplicate, check, sentence)
     result = sign_up(["ana", "ben"], on_duplicate, check=check)
     (line,) = (line for line in as_markdown().splitlines() if sentence in line)
     assert result.deciding_row == int(line.split()[1]) and "excuses" not in str(result)
+
+
+def take_the_seat(refusal, *, success=CREATED, lock="FOR UPDATE", checks_again=True):
+    """An early check answers 403, so no serial run reaches the second one."""
+
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE seats (id INT PRIMARY KEY, taken INT)", "INSERT INTO seats VALUES (1, 0)"
+        )
+
+    def worker(me):
+        db = me.shared.db
+        if db.execute("SELECT taken FROM seats").rows[0][0]:
+            return Response(403)
+        db.execute("BEGIN")
+        is_taken = db.execute(f"SELECT taken FROM seats WHERE id = 1 {lock}").rows[0][0]
+        if not is_taken:
+            db.execute("UPDATE seats SET taken = taken + 1 WHERE id = 1")
+        db.execute("COMMIT")
+        return refusal if is_taken and checks_again else success
+
+    return explore(worker, setup=setup, check=serializable_outcome, pauses=0)
+
+
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize(
+    ("refusal", "options", "passes"),
+    [
+        (Response(409), {}, True),
+        (Response(422), {}, False),
+        (Response(409), {"lock": ""}, False),
+        (Response(409), {"checks_again": False}, False),
+        (TAKEN, {"success": TAKEN}, False),
+    ],
+    ids=["correct", "final status", "no lock", "false success", "second wrong guess"],
+)
+def test_a_second_check_under_a_row_lock_may_refuse_a_request(refusal, options, passes):
+    assert (take_the_seat(refusal, **options).verdict == HOLDS) == passes
