@@ -5,6 +5,8 @@ The modules, starting from the entry point:
     request_worker      `request(...)`, which wraps an application and a request as a worker
     syntax              parses a request in HTTPie's syntax
     nested_json         builds a JSON body from fields such as a[b]=c
+    livewire_syntax     parses a Livewire action, such as cart.add(7)
+    livewire            finds a page's Livewire components, and builds their updates
     application         the command that starts the server; `router.php` serves a front controller
     preparation         sends requests such as a login once, as part of the initial state
     session             a client's cookies, CSRF token and JSON values

@@ -1,7 +1,8 @@
 """Send the preparatory requests, such as a login, once, as the last part of the setup.
 
 They behave like a browser: they keep cookies, follow redirects, and load a form if posting it
-without a CSRF token is refused.
+without a CSRF token is refused. The page of a Livewire action is loaded last, unless a preparatory
+action has left its component open.
 """
 
 import contextlib
@@ -14,6 +15,7 @@ from urllib.parse import quote, urljoin, urlsplit
 
 from locklab.engine.model.errors import LabkitError
 from locklab.programs.laravel.login import Login
+from locklab.programs.web import livewire
 from locklab.programs.web.application import Application
 from locklab.programs.web.exchange import RawResponse
 from locklab.programs.web.forms import Page
@@ -33,6 +35,14 @@ _SHARED_FILE_MESSAGE = (
     "not simulated. Store sessions in Redis or the database (in Laravel, set "
     "SESSION_DRIVER=database or SESSION_DRIVER=redis), or give each worker its own session."
 )
+_NO_SCRIPT_MESSAGE = (
+    "That page does not load Livewire's script, which names the address for updates. Add "
+    "@livewireScripts or @livewireScriptConfig to its layout."
+)
+_TURNED_AWAY_ADVICE = (
+    "Give the user what the page requires, such as a verified email or a full cart, in the seeder "
+    "or with a preparatory request."
+)
 
 
 class Server(NamedTuple):
@@ -47,7 +57,8 @@ class Server(NamedTuple):
 class _Step:
     """A request in the session of the workers with these names. `worker` is the first of them.
 
-    With a `login`, `request` is not sent, but shows which route the login is for.
+    With a `login`, `request` is not sent, but shows which route the login is for. With
+    `only_opens`, it is the worker's own Livewire action, and only its page is loaded.
     """
 
     names: str
@@ -55,6 +66,7 @@ class _Step:
     session: Session
     request: Request
     login: Login | None = None
+    only_opens: bool = False
 
     @property
     def server(self) -> tuple[Application, Mapping[str, str]]:
@@ -91,9 +103,7 @@ class Preparation:
         for step in steps:
             earlier = set(run.files.holds)
             try:
-                yield from (
-                    step.login.send(step.request, step.session) if step.login else _send(step)
-                )
+                yield from _conversation(step)
             finally:
                 self._changed[step.session] |= run.files.holds - earlier
 
@@ -136,6 +146,11 @@ def plan_preparation(
         for names, text in entries
         for group in ([groups[names[0]]] if names else sessions)
     ]
+    steps += [
+        _Step(name, worker, worker.sessions[name], worker.request, only_opens=True)
+        for name, worker in clients.items()
+        if worker.request.action
+    ]
     return Preparation(steps) if steps else None
 
 
@@ -154,6 +169,77 @@ class _Visit:
         return status if status >= 400 and self.method == request.method else 0
 
 
+def _conversation(step: _Step) -> Conversation:
+    if step.login:
+        yield from step.login.send(step.request, step.session)
+    elif not step.request.action:
+        step.session.components = []
+        yield from _send(step)
+    else:
+        component = yield from _open_component(step)
+        if not step.only_opens:  # The action may outdate the other components.
+            step.session.components = yield from _update(step, component, step.request)
+
+
+def _open_component(step: _Step) -> Generator[Request, RawResponse, livewire.Component]:
+    """Load the page of a Livewire action and its lazy components, as far as that is needed."""
+    session, request = step.session, step.session.filled(step.request)
+    known = livewire.matching(session.components, request)
+    if len(known) == 1 and not known[0].lazy_parameter:
+        return known[0]
+    visit = yield from _visit(_get(request, request.target), session)
+    response = visit.response.comparable()
+    subject = f'For "{request.text}", worker {" and ".join(step.names)} loaded {path_of(request)}'
+    if is_redirected := visit.path != path_of(request):
+        subject += f", and was redirected to {visit.path}"
+    if response.status != 200:
+        raise RequestFailed(f"{subject}. That page {response.describe()}. {response.advice()}")
+    components = livewire.components_of(
+        request.target, visit.response.body.decode(errors="replace")
+    )
+    if components and not components[0].update_path:
+        raise RequestFailed(f"{subject}. {_NO_SCRIPT_MESSAGE}")
+    # A lazy component has no properties or children until it is loaded.
+    while lazy := next(
+        (
+            each
+            for each in livewire.matching(components, request) or components
+            if each.lazy_parameter
+        ),
+        None,
+    ):
+        loaded = yield from _update(step, lazy, lazy.lazy_load(request))
+        components = [*(each for each in components if each is not lazy), *loaded]
+    if len(found := livewire.matching(components, request)) != 1:
+        if is_redirected and not found:
+            advice = likely_cause(401) if visit.page.passwords else _TURNED_AWAY_ADVICE
+            raise RequestFailed(f"{subject}, which does not have the component. {advice}")
+        raise RequestFailed(
+            f"{subject}. That page {livewire.describe_mismatch(components, request)}"
+        )
+    session.components = [*(each for each in session.components if each not in known), *found]
+    return found[0]
+
+
+def _update(
+    step: _Step, component: livewire.Component, request: Request
+) -> Generator[Request, RawResponse, list[livewire.Component]]:
+    """Send a Livewire update, and return the components that it has rendered."""
+    sent = step.session.completed(request)
+    raw = yield sent
+    step.session.remember(sent, raw)
+    response = raw.comparable()
+    if response.status >= 400 or response.leads_to_login:
+        subject = f'The preparatory request "{request.text}"'
+        if component.lazy_parameter:
+            subject = f'The lazy component "{component.name}"'
+        raise RequestFailed(
+            f"{subject} of worker {' and '.join(step.names)} {response.describe()}. "
+            f"{response.advice()}"
+        )
+    return component.after(raw.body)
+
+
 def _send(step: _Step) -> Conversation:
     request, session = step.request, step.session
     first_attempt = session.completed(request)
@@ -168,7 +254,7 @@ def _send(step: _Step) -> Conversation:
     if visit.path != path_of(first_attempt):
         subject += f" was redirected to {visit.path}, and"
     if visit.failure(request):
-        raise RequestFailed(f"{subject} {response.describe()}. {likely_cause(response.status)}")
+        raise RequestFailed(f"{subject} {response.describe()}. {response.advice()}")
     if _asks_again(request, visit):
         raise RequestFailed(
             f"{subject} {response.describe()}, which asks for the password again. Check the "

@@ -1,6 +1,7 @@
 """Collect the result of a request: what the client received, and its session file."""
 
 import os
+from dataclasses import replace
 from urllib.parse import quote
 
 from locklab.programs.determinism.random_values import ValueMap
@@ -20,4 +21,6 @@ def result_of(raw: RawResponse, run: ServerRun, value_map: ValueMap) -> Response
         texts = tuple(text.replace(session_id, b"new-session") for text in texts)
     body, session, *values = texts
     names = (name for name, _ in raw.headers)
-    return Response.of(raw.status, zip(names, values, strict=True), body, session)
+    return replace(raw, headers=tuple(zip(names, values, strict=True)), body=body).comparable(
+        session
+    )

@@ -15,6 +15,7 @@ from urllib.parse import unquote
 from locklab.engine.model.timestamps import start_s
 from locklab.programs.web.exchange import RawResponse
 from locklab.programs.web.forms import Page
+from locklab.programs.web.livewire import Component, matching
 from locklab.programs.web.syntax import Request
 
 SAFE_METHODS = "GET", "HEAD", "OPTIONS"
@@ -31,6 +32,7 @@ class Session:
 
     Attributes:
         files: the contents of the files in which the application stores this session.
+        components: the Livewire components that are open in the browser, and up to date.
     """
 
     def __init__(self) -> None:
@@ -43,6 +45,7 @@ class Session:
         self._values: dict[str, Any] = {}
         self._login_headers: Mapping[str, str] = {}
         self.files: dict[str, bytes] = {}
+        self.components: list[Component] = []
 
     @property
     def cookie_values(self) -> list[str]:
@@ -73,9 +76,16 @@ class Session:
         self._login_headers = {**self._login_headers, **headers}
         self._meta_token = token or self._meta_token
 
+    def filled(self, request: Request) -> Request:
+        """Replace the request's placeholders."""
+        return request.with_values(self._values)
+
     def completed(self, request: Request) -> Request:
         """Add the cookies, the token and the origin, unless the user has given those headers."""
-        request = _with_headers(request.with_values(self._values), self._login_headers)
+        request = _with_headers(self.filled(request), self._login_headers)
+        if request.action:
+            component = matching(self.components, request)[0]  # `Preparation` has opened it
+            request = component.update(request)
         path = path_of(request)
         cookies = {
             name: value

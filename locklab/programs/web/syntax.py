@@ -2,8 +2,10 @@
 
     POST /vouchers/redeem code=XMAS count:=2 lang==de 'Authorization:Bearer {token}'
 
-The text is split into words as by a shell. `{token}` is Lock Lab's own addition: in the path or a
-header, it stands for a field of an earlier JSON response.
+The text is split into words as by a shell. Lock Lab has two additions. `{token}` stands for a
+field of an earlier JSON response. LIVEWIRE takes the place of the method for a Livewire action:
+
+    LIVEWIRE /gifts gift-form.claim code=XMAS
 """
 
 import json
@@ -19,6 +21,7 @@ from urllib.parse import parse_qsl, quote, urlencode
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import shortened
 from locklab.engine.model.reading import TooDeep, decode_text, parse_json
+from locklab.programs.web.livewire_syntax import Action, property_path, split_action
 from locklab.programs.web.nested_json import build_json
 
 METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")
@@ -29,7 +32,10 @@ HOST = "localhost"
 #: Applications store this in sessions, so it has no version that could change a report.
 USER_AGENT = "LockLab"
 
-_START = re.compile(rf"\s*(?:(?:-f|--form|-j|--json)\s+)*({'|'.join(METHODS)})(?:\s|$)", re.I)
+_START = re.compile(
+    rf"\s*(?:(?:-f|--form|-j|--json)\s+)*({'|'.join(METHODS)}|LIVEWIRE)(?:\s|$)", re.I
+)
+_LIVEWIRE = re.compile(r"\s*LIVEWIRE(?:\s+|$)(\S*)\s*(.*)", re.I | re.DOTALL)
 #: The first separator that is not escaped ends the name, and the longest one wins.
 _ITEM = re.compile(r"((?:\\.|[^\\:=@;])*)(:=@|==@|:=|:@|==|=@|[:=@;])(.*)", re.DOTALL)
 _ESCAPE = re.compile(r"(\\\\)|\\([:=@;])")
@@ -42,6 +48,10 @@ _TOKEN_NAME = re.compile(r"authorization|cookie|token$|(api|idempotency)[-_]?key
 _SAFE_IN_TARGET = "!$%&'()*+,/:;=?@[]~{}"
 
 
+class _JsonPlaceholder(str):
+    """The value in `order:={data.id}`, which keeps the type that it has in the response."""
+
+
 @dataclass(frozen=True)
 class Request:
     """An HTTP request, before cookies and a CSRF token are added.
@@ -52,6 +62,8 @@ class Request:
         headers: the user's headers. The value None removes a header that would be sent by default.
         fields: the names and values for the body.
         raw: a body that is sent as it is.
+        action: a Livewire action. The request then names its page, and the fields are properties.
+            `Session.completed` turns it into the request that is sent.
     """
 
     text: str
@@ -62,6 +74,7 @@ class Request:
     raw: str | None = None
     is_form: bool = False
     is_json: bool = False
+    action: Action | None = None
 
     @property
     def host(self) -> str:
@@ -85,25 +98,31 @@ class Request:
         return replace(self, fields=(*self.fields, (name, value)))
 
     def with_values(self, values: Mapping[str, Any]) -> Request:
-        """Replace the placeholders in the path and the headers with fields of JSON responses.
+        """Replace the placeholders with fields of JSON responses.
 
         Raises:
             LabkitError: if there is no such field, or a header cannot hold its value.
         """
 
         def in_target(match: re.Match[str]) -> str:
-            return quote(_look_up(match[1], values), safe="")
+            return quote(str(_look_up(match[1], values)), safe="")
 
         def in_header(name: str, value: str) -> str:
-            filled = _PLACEHOLDER.sub(lambda match: _look_up(match[1], values), value)
+            filled = _PLACEHOLDER.sub(lambda match: str(_look_up(match[1], values)), value)
             return _header_value(name, filled)
 
         try:
             headers = [(name, value and in_header(name, value)) for name, value in self.headers]
             target = _PLACEHOLDER.sub(in_target, self.target)
+            fields = tuple((name, _filled(value, values)) for name, value in self.fields)
+            action = self.action and replace(
+                self.action,
+                instance=_filled(self.action.instance, values),
+                parameters=_filled(self.action.parameters, values),
+            )
         except ValueError as error:
             raise _malformed(self.text, error) from None
-        return replace(self, target=target, headers=tuple(headers))
+        return replace(self, target=target, headers=tuple(headers), fields=fields, action=action)
 
     def encode(self) -> tuple[list[tuple[str, str]], bytes]:
         """Return the headers and the body. The caller adds Host and the session's headers."""
@@ -151,7 +170,11 @@ def parse_request(text: str) -> Request:
         LabkitError: if the request is malformed. The message suggests a correction.
     """
     try:
-        request = _parse(text)
+        request = (
+            _parse_livewire(text, *match.groups())
+            if (match := _LIVEWIRE.match(text))
+            else _parse(text)
+        )
         request.encode()
     except ValueError as error:
         raise _malformed(text, error) from None
@@ -175,6 +198,15 @@ def _parse(text: str) -> Request:
     if request.raw is not None and request.fields:
         raise ValueError("--raw and the fields both give the body. Remove one or the other.")
     return request
+
+
+def _parse_livewire(text: str, page: str, rest: str) -> Request:
+    action, items = split_action(rest)
+    request = _parse(f"GET {page} {items}")
+    if request.is_form or request.raw is not None:
+        raise ValueError("Lock Lab builds the body of a Livewire action. Remove --form and --raw.")
+    fields = tuple((property_path(name), value) for name, value in request.fields)
+    return replace(request, text=text, fields=fields, action=action)
 
 
 def _split(text: str) -> tuple[list[str], dict[str, Any]]:
@@ -264,6 +296,8 @@ def _split_item(item: str) -> tuple[str, str, str]:
 
 
 def _parse_json(name: str, text: str) -> Any:
+    if _PLACEHOLDER.fullmatch(text):
+        return _JsonPlaceholder(text)
     try:
         return parse_json(text)
     except TooDeep as error:
@@ -298,7 +332,26 @@ def _header_value(name: str, value: str) -> str:
     return value.strip()
 
 
-def _look_up(name: str, values: Mapping[str, Any]) -> str:
+def _filled(value: Any, values: Mapping[str, Any]) -> Any:
+    """Replace the placeholders in a field. Within a longer text, other braces stay as they are.
+
+    >>> _filled({"order": "{id}", "note": "Order {id}, dear {name}"}, {"id": 7})
+    {'order': '7', 'note': 'Order 7, dear {name}'}
+    """
+    if isinstance(value, dict):
+        return {key: _filled(member, values) for key, member in value.items()}
+    if isinstance(value, list):
+        return [_filled(element, values) for element in value]
+    if not isinstance(value, str) or not _PLACEHOLDER.search(value):
+        return value
+    if whole := _PLACEHOLDER.fullmatch(value):
+        found = _look_up(whole[1], values)
+        return found if isinstance(value, _JsonPlaceholder) else str(found)
+    known = _scalar_fields(values)
+    return _PLACEHOLDER.sub(lambda match: str(known.get(match[1], match[0])), value)
+
+
+def _look_up(name: str, values: Mapping[str, Any]) -> Any:
     """Return the field that a name such as "data.items.0.id" refers to."""
     fields = _scalar_fields(values)
     if name not in fields:
@@ -310,10 +363,10 @@ def _look_up(name: str, values: Mapping[str, Any]) -> str:
     return fields[name]
 
 
-def _scalar_fields(value: Any, prefix: str = "") -> dict[str, str]:
+def _scalar_fields(value: Any, prefix: str = "") -> dict[str, Any]:
     if not isinstance(value, Mapping | list):
-        return {} if value is None else {prefix.removesuffix("."): str(value)}
-    fields: dict[str, str] = {}
+        return {} if value is None else {prefix.removesuffix("."): value}
+    fields: dict[str, Any] = {}
     for key, member in value.items() if isinstance(value, Mapping) else enumerate(value):
         fields |= _scalar_fields(member, f"{prefix}{key}.")
     return fields

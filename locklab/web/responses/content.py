@@ -207,7 +207,7 @@ class _Content:
 
     def _objection(self, pair: _Pair, name: str, states: tuple[int, int]) -> str | Doubt:
         ours, theirs = (each.compared_parts().get(name, "") for each in (pair.actual, pair.serial))
-        start = f"worker {pair.worker} got {pair.actual.status} with"
+        start = f"worker {pair.worker} got {pair.actual.status_name} with"
         is_certain = pair.is_certain and not is_hidden(name)
         if is_certain and (token := self._overwritten_token(ours, theirs, states)):
             return Violation(

@@ -13,7 +13,7 @@ from collections import defaultdict
 from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from html.parser import HTMLParser
-from typing import Any
+from typing import Any, Self
 from urllib.parse import unquote
 
 from locklab.engine.invariants.serial.comparison.ignored import Ignored
@@ -74,7 +74,7 @@ class Response(Answer):
     @classmethod
     def of(
         cls, status: int, headers: Iterable[tuple[bytes, bytes]], body: bytes, session: bytes = b""
-    ) -> Response:
+    ) -> Self:
         """Build a response from what the server has sent, and what it left in a session file.
 
         >>> Response.of(403, [], b'{"message": "Already used", "code": 7}').describe()
@@ -89,14 +89,14 @@ class Response(Answer):
         parts = {LOCATION: unquote(location), **parts}
         parts.update(_header_parts(decoded))
         parts[SESSION] = session.decode(errors="backslashreplace")
-        summary = strip_terminal_codes(_tidy(apply_display_names(summary)))
+        summary = _tidy(summary)
         if status >= 400:  # An error page repeats its title, as in "Not Found 404 Not Found".
             summary = re.sub(rf"^(.{{1,60}}) (?:{status} )?\1(?!\S)", r"\1", summary)
         return cls(
             status,
             _tidy(location),
             _tidy(text),
-            extract=summary if len(summary) <= _MAX_EXTRACT else f"{summary[:_MAX_EXTRACT]}...",
+            extract=extract_of(summary),
             parts=tuple((_tidy(name), _tidy(part)) for name, part in parts.items() if part),
         )
 
@@ -119,7 +119,15 @@ class Response(Answer):
         return f"HTTP {self.quoted()}"
 
     def headline(self, mask: Callable[[str], str] = apply_display_names) -> str:
-        return f"{self.status} to {mask(self.location)}" if self.location else str(self.status)
+        return f"{self.status_name} to {mask(self.location)}" if self.location else self.status_name
+
+    @property
+    def status_name(self) -> str:
+        return str(self.status)
+
+    def advice(self) -> str:
+        """Advise on a request that gets this response even without concurrency."""
+        return likely_cause(self.status)
 
     @property
     def content(self) -> str:
@@ -293,6 +301,19 @@ def likely_cause(status: int) -> str:
     }.get(status, fields)
 
 
+def extract_of(text: str) -> str:
+    """Return the beginning of a text, as reports quote it."""
+    text = strip_terminal_codes(_tidy(apply_display_names(text)))
+    return text if len(text) <= _MAX_EXTRACT else f"{text[:_MAX_EXTRACT]}..."
+
+
+def visible_text(html: str) -> str:
+    page = _PageText()
+    page.feed(html)
+    page.close()
+    return " ".join(page.parts)
+
+
 def _tidy(text: str) -> str:
     """Collapse whitespace, and remove the server's address, whose port differs in every run."""
     return " ".join(_ORIGIN.sub("", text).split()).encode(errors="backslashreplace").decode()
@@ -341,10 +362,7 @@ def _read_body(body: bytes, content_type: str) -> tuple[str, str, dict[str, str]
     except ValueError, RecursionError:
         visible = text[:_MAX_VISIBLE]
         if "html" in content_type:
-            page = _PageText()
-            page.feed(visible)
-            page.close()
-            visible = " ".join(page.parts)
+            visible = visible_text(visible)
         return visible, visible, {BODY: text}
     text = json.dumps(value, ensure_ascii=False)[:_MAX_VISIBLE]
     messages = map(value.get, _MESSAGE_FIELDS) if isinstance(value, dict) else ()

@@ -15,7 +15,7 @@ from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.verdict import Reason
 from locklab.engine.search.state_space import StateSpace
-from locklab.web.responses.response import Response, describe_clock, likely_cause, response_in
+from locklab.web.responses.response import Response, describe_clock, response_in
 
 _NOT_ROUTED = {404, 405, 419}
 _NOT_ACCEPTED = {400, 401, 403, 415, 422}
@@ -65,11 +65,11 @@ def describe_unserved(runs: Sequence[SoloRun]) -> str | None:
             return None
         advice = f"{_REDIRECTED} {describe_clock()}"
         if first.leads_to_login:
-            advice = likely_cause(first.status)
+            advice = first.advice()
         guess = explain_guess(write.record for write in _writes(runs[0]))
         advice = f"{advice} {guess}".rstrip()
     elif all(map(_is_rejection, responses)) or (is_constant and first.is_refusal):
-        advice = likely_cause(first.status)
+        advice = first.advice()
     else:
         return None
     problem = f"{first.describe()}, so the operation was not checked. {advice}"
