@@ -12,7 +12,7 @@ injected faults. Workers must be deterministic and communicate only through the 
     stages          search without pauses first, and then with them
     bounded_search  visit the states within the bounds, and count schedules
     confirmation    replay a counterexample to confirm it
-    serial_repeat   show a repeated effect without an overlap, if it needs none
+    serial_repeat   show a failure without an overlap, if it needs none
     doubt_traces    find the schedule in which each doubt arose
     blind_spots     find what a passing search could not see
     second_run      find work that a double click or a second server repeats without a race

@@ -24,7 +24,7 @@ def confirm(program: Program, space: StateSpace, schedule: Schedule) -> Countere
     """Replay a schedule that was found in `space`, and return it as a counterexample.
 
     If the replay times out or is interrupted, the counterexample is marked as unconfirmed. A
-    repeated effect that needs no overlap is shown without one; see `serial_repeat`.
+    failure that needs no overlap may be shown without one; see `serial_repeat`.
 
     Raises:
         NondeterminismError: if the fresh run differs from the search.

@@ -2,6 +2,7 @@
 
 divergence  finds the first read whose reply differs from a serial run
 races       finds the reads in a trace that missed another worker's write
+key_rows    translates a row of a cache or lock table into its key
 race_names  names a race as a lost update or as check-then-act
 write_skew  finds two transactions that each missed the other's write
 lock_upgrades  finds a deadlock, and the gap, shared row lock or order of locks behind it

@@ -149,4 +149,4 @@ def steps_with(trace: Trace, *events: str) -> set[int]:
 
 
 def quoted(access: Operation) -> str:
-    return f'"{apply_display_names(access.target)}"'
+    return f'"{apply_display_names(access.name)}"'

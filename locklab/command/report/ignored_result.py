@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from typing import NamedTuple
 
 from locklab.command.report.advice import Advice
-from locklab.command.report.case import Case, Diagnosis, is_damaged
+from locklab.command.report.case import Case, Diagnosis, is_damaged, steps_with
 from locklab.command.report.races import Operation, selected_values, stale_reads
 from locklab.command.report.removals import Removal, failed_removal
 from locklab.engine.invariants.serial.net_changes import has_written
@@ -31,6 +31,7 @@ class IgnoredResult(NamedTuple):
     Attributes:
         extra: the worker's steps whose command it does not send if the `winner` finishes first.
         removal: the details, if the write is a Redis command.
+        is_sql_work: whether a transaction could include all of the wrong work.
     """
 
     refused: Exchange
@@ -38,6 +39,7 @@ class IgnoredResult(NamedTuple):
     work: int
     extra: Set[int]
     removal: Removal | None
+    is_sql_work: bool
 
     @property
     def steps(self) -> set[int]:
@@ -51,9 +53,12 @@ class IgnoredResult(NamedTuple):
     @property
     def advice(self) -> Advice:
         if not (removal := self.removal):
-            return Advice.CHECK_ROW_COUNT
+            # A cache does not tell its caller how many rows it has changed.
+            return Advice.LOCK_ENTRY if self.winner.key else Advice.CHECK_ROW_COUNT
         if self.work < self.refused.sent.number and not removal.is_short_lived:
-            return Advice.CHECKLIST  # If a job were removed before its work, a crash would lose it.
+            # If a job were removed before its work, a crash would lose it.
+            can_record = self.is_sql_work and removal.has_separate_items
+            return Advice.RECORDED_ITEMS if can_record else Advice.CHECKLIST
         can_test = removal.names_one_item and self.refused.command.name != "EXEC"
         return Advice.CHECK_REMOVAL if can_test else Advice.ATOMIC_REMOVAL
 
@@ -131,7 +136,13 @@ def _ignored_results(case: Case) -> Iterator[IgnoredResult]:
         if removal and _only_reports_it(refused.worker, serial, trace):
             work.append(max(e.number for e in trace.steps if e.move.worker == refused.worker))
         if work:
-            yield IgnoredResult(refused, winner, work[0], extra, removal)
+            yield IgnoredResult(refused, winner, work[0], extra, removal, _is_sql(work, trace))
+
+
+def _is_sql(work: list[int], trace: Trace) -> bool:
+    """Whether these steps are all SQL statements, and the trace has no side effect."""
+    commands = (trace.steps[number - 1].transition.command for number in work)
+    return all(each and each.statement for each in commands) and not steps_with(trace, "effect")
 
 
 def _only_reports_it(worker: str, serial: list[Transition], trace: Trace) -> bool:

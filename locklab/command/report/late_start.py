@@ -1,15 +1,17 @@
 """Explain why a worker repeats the work without any race.
 
-It may start late, like a scheduled job's second server, or handle a webhook that arrives again.
+It may start late, like a scheduled job's second server, or handle a webhook that arrives again. Or
+the user's own check of the data fails even if the workers run one at a time.
 """
 
 from dataclasses import replace
-from itertools import permutations
+from itertools import groupby, permutations
 
 from locklab.command.report.advice import Advice, Cause
 from locklab.command.report.case import Case, Diagnosis
+from locklab.command.report.locks import key_spans
+from locklab.command.report.pauses import longest_pause
 from locklab.command.report.races import Operation
-from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.formatting import duration
@@ -21,6 +23,7 @@ def repeated_run(case: Case) -> Diagnosis | None:
     if case.has_fault:
         return None
     run = _late_run(case.trace, case.damage) or _second_delivery(case.trace)
+    run = run or _serial_failure(case.trace, case.damage)
     return run and replace(run, steps=case.current.steps | run.steps)
 
 
@@ -56,6 +59,27 @@ def _second_delivery(trace: Trace) -> Diagnosis | None:
     return None
 
 
+def _serial_failure(trace: Trace, damage: list[Operation]) -> Diagnosis | None:
+    """The final data is wrong, although no two workers overlapped, stalled or started late."""
+    sent = (step for step in trace.steps if step.move.worker)
+    starts = [next(steps) for _, steps in groupby(sent, lambda step: step.move.worker)]
+    order = [str(step.move.worker) for step in starts]
+    is_serial = len(order) == len(set(order)) > 1
+    if not (is_serial and trace.violation.rule is Breach.DATA) or longest_pause(trace):
+        return None
+    if any(step.move.kind != moves.RUN for step in trace.steps[: starts[-1].number]):
+        return None
+    text = (
+        f"This also fails if the workers run one at a time ({', then '.join(order)}), so no lock "
+        "can prevent it."
+    )
+    first, late, *_ = order
+    if not _repeats_write(damage, first, starts[1]):
+        return Diagnosis(set(), Advice.CHECK_SERIAL_RUN, "no race", text)
+    why, steps, cause = _why_no_key_helped(trace, first, late)
+    return Diagnosis(steps, Advice.RECORD_IF_ONCE, "no race", f"{text} {why}", lock_cause=cause)
+
+
 def _runs_alone(trace: Trace, start: Step) -> bool:
     """Whether every other worker that has sent a command had finished before this step."""
     others = {step.move.worker for step in trace.steps} - {start.move.worker, None, ""}
@@ -88,7 +112,7 @@ def _repeats_write(damage: list[Operation], first: str, start: Step) -> bool:
 
 
 def _why_no_key_helped(trace: Trace, first: str, late: str) -> tuple[str, set[int], Cause | None]:
-    claims = [e for e in lease_spans(step.transition for step in trace.steps) if e.is_atomic]
+    claims = [e for e in key_spans(trace) if e.is_atomic]
     earlier, later = ({e.key: e for e in claims if e.worker == name} for name in (first, late))
     # A key that was meant to stay explains more than a lock that is held beside it.
     for old in sorted(earlier.values(), key=lambda claim: claim.is_released):

@@ -80,9 +80,11 @@ def with_unatomic_lock(case: Case) -> Diagnosis | None:
         return None
     if not (lock := checked_then_set(trace, case.accesses, race.steps)):
         return None
+    in_sql = any(each.key == lock.key and each.exchange.command.statement for each in case.accesses)
+    call = "Cache::lock() or a plain INSERT" if in_sql else "SET key token NX EX seconds"
     text = (
-        f"Lock: Also, {lock.problem}. If you keep this lock, acquire it with SET key token NX EX "
-        "seconds, and read the data only after that."
+        f"Lock: Also, {lock.problem}. If you keep this lock, acquire it with {call}, and read the "
+        "data only after that."
     )
     return replace(race, steps=race.steps | lock.steps, lock_verdict=text)
 

@@ -12,6 +12,7 @@ from locklab.command.replay_line import command_line
 from locklab.command.report.content import Failure
 from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.locks import locks_in, overwritten_locks, uses_of
+from locklab.command.report.sql_locks import SqlLock
 from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model.errors import LabkitError
@@ -29,7 +30,8 @@ def reviewed(
 ) -> Failure:
     """Add the verdict on the lock, if the trace has a lock and does not show its mistake."""
     trace, diagnosis = failure.trace, failure.diagnosis
-    expired = [each for each in locks_in(trace) if each.has_expired and each.end in diagnosis.steps]
+    in_redis = (each for each in locks_in(trace) if not isinstance(each, SqlLock))
+    expired = [each for each in in_redis if each.has_expired and each.end in diagnosis.steps]
     is_expiry = diagnosis.anomaly == "expired lease" and bool(expired)
     if diagnosis.lock or search.locks or not (is_expiry or overwritten_locks(trace)):
         return failure

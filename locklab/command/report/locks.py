@@ -7,7 +7,7 @@ from typing import NamedTuple
 from locklab.command.report.advice import Cause
 from locklab.command.report.autocommit import transaction_starts
 from locklab.command.report.races import Operation, operations
-from locklab.command.report.sql_locks import SqlLock, requested_lock, sql_locks
+from locklab.command.report.sql_locks import SqlLock, key_row_spans, requested_lock, sql_locks
 from locklab.engine.invariants.locks.findings import FIXES, Flaw, Mistake
 from locklab.engine.invariants.locks.leases import LeaseSpan, lease_spans
 from locklab.engine.invariants.locks.recognition import overruns
@@ -87,14 +87,20 @@ class Takeover(NamedTuple):
     taken: int
 
 
+def key_spans(trace: Trace) -> list[LeaseSpan]:
+    """Follow every key that a worker creates, in Redis or in a cache or lock table."""
+    in_redis = lease_spans(step.transition for step in trace.steps)
+    return sorted([*in_redis, *key_row_spans(trace, operations(trace))], key=lambda e: e.start)
+
+
 def locks_in(trace: Trace) -> list[LeaseSpan]:
-    """Return the Redis locks that were acquired atomically.
+    """Return the locks among the `key_spans` that were acquired atomically.
 
     A trace cannot show whether a key deters other workers. So unless the search has found that out,
     one that is never released, as a rate limit's is, needs a lock's name or a marked section.
     """
     steps = [step.transition for step in trace.steps]
-    found = lease_spans(steps)
+    found = key_spans(trace)
     released = {each.key for each in found if each.end and not each.has_expired}
     released |= {each.key for each in found if each.has_expired and _tries_release(each, trace)}
     is_marked = any(e.name == "enter" for step in steps for turn in step.turns for e in turn.events)
@@ -102,8 +108,15 @@ def locks_in(trace: Trace) -> list[LeaseSpan]:
         each
         for each in found
         if each.is_atomic
-        and (is_marked or each.key in released | trace.lock_keys or is_lock_name(each.key))
+        and (is_marked or each.key in released | trace.lock_keys or _has_lock_name(each, trace))
     ]
+
+
+def _has_lock_name(lease: LeaseSpan, trace: Trace) -> bool:
+    """The name of its table counts too."""
+    command = trace.steps[lease.start - 1].transition.command
+    table = command and command.statement and command.statement.access.target
+    return is_lock_name(f"{table or ''} {lease.key}")
 
 
 def overwritten_locks(trace: Trace) -> set[str]:
@@ -122,18 +135,18 @@ def checked_then_set(trace: Trace, accesses: list[Operation], work: Set[int]) ->
 
     A cache entry is read and set too, but it is computed in between, and its writer leaves it.
     """
-    for lease in reversed(lease_spans(step.transition for step in trace.steps)):
+    for lease in reversed(key_spans(trace)):
         own = [each for each in accesses if each.worker == lease.worker]
         sent = [e for e in exchanges(trace) if e.worker == lease.worker]
         *before, store = (each for each in sent if each.sent.number <= lease.start)
         words = [word.upper() for word in store.command.argvs[0][3:]]
         is_plain = store.command.name in ("SET", "SETEX", "PSETEX") and b"GET" not in words
-        if lease.is_atomic or not (is_plain and before):
+        if lease.is_atomic or not ((is_plain or store.command.statement) and before):
             continue
         check = before[-1].sent.number
-        is_checked = any(e.step == check and e.target == lease.key and e.found_nothing for e in own)
+        is_checked = any(e.step == check and e.key == lease.key and e.found_nothing for e in own)
         is_lock = lease.is_released or lease.key in trace.lock_keys or is_lock_name(lease.key)
-        writes = (each.step for each in own if each.is_write and each.target != lease.key)
+        writes = (each.step for each in own if each.is_write and each.key != lease.key)
         if is_checked and is_lock and any(map(lease.covers, work & set(writes))):
             problem = (
                 f"the acquisition of {_quoted(lease.key)} is not atomic, because {lease.worker} "
@@ -146,14 +159,14 @@ def checked_then_set(trace: Trace, accesses: list[Operation], work: Set[int]) ->
 
 def _tries_release(lease: LeaseSpan, trace: Trace) -> bool:
     return any(
-        each.worker == lease.worker and each.command.name in ("EVAL", "DEL")
+        each.worker == lease.worker and each.command.name in ("EVAL", "DEL", "DELETE")
         for each in uses_of(lease.key, trace)
         if not lease.covers(each.sent.number)
     )
 
 
 def uses_of(key: str, trace: Trace) -> list[Exchange]:
-    """Return the commands that name a Redis key, or ask for the database's lock of that name."""
+    """Return the commands that name a key, or ask for the database's lock of that name."""
     return [
         each
         for each in exchanges(trace)
@@ -167,13 +180,13 @@ def uses_of(key: str, trace: Trace) -> list[Exchange]:
 
 def takeovers(trace: Trace, accesses: list[Operation]) -> Iterator[Takeover]:
     """Yield the leases, in Redis or in a row, that expired before their holder had finished."""
-    for each in (*_redis_takeovers(trace), *_stored_takeovers(trace, accesses)):
+    for each in (*_key_takeovers(trace), *_stored_takeovers(trace, accesses)):
         turns = (turn for step in trace.steps[: each.expired] for turn in step.transition.turns)
         if not any(turn.ended and turn.worker == each.holder for turn in turns):
             yield each
 
 
-def _redis_takeovers(trace: Trace) -> Iterator[Takeover]:
+def _key_takeovers(trace: Trace) -> Iterator[Takeover]:
     for old, new in combinations(locks_in(trace), 2):
         if old.end and old.has_expired and old.key == new.key and old.worker != new.worker:
             yield Takeover(old.key, old.worker, old.start, old.end, new.worker, new.start)
@@ -292,7 +305,10 @@ def _works(worker: str, step: Step, is_write: bool) -> bool:
 
 def misuses(trace: Trace, racing: list[Operation], damage: list[Operation]) -> Iterator[Misuse]:
     """Yield the reasons why the locks did not prevent a race, or the writes that did damage."""
-    yield from _misuses_of(locks_in(trace), trace, racing, damage)
+    keys = locks_in(trace)
+    can_expire = all(each.has_deadline for each in keys if isinstance(each, SqlLock))
+    for each in _misuses_of(keys, trace, racing, damage):
+        yield each._replace(can_expire=can_expire)
     yield from _dropped_job(trace)
     accesses = operations(trace)
     if not any(_stored_takeovers(trace, accesses)):
@@ -307,7 +323,7 @@ def _misuses_of(
     locks: Sequence[LeaseSpan], trace: Trace, racing: list[Operation], damage: list[Operation]
 ) -> Iterator[Misuse]:
     keys = {lock.key for lock in locks}
-    racing = [e for e in racing if e.exchange.command.statement or e.target not in keys]
+    racing = [e for e in racing if e.key not in keys]
     for lock in reversed(locks):  # the last holder is the one that acts on outdated data
         own = [each for each in racing if each.worker == lock.worker]
         if not any(o is not lock and o.worker == lock.worker for o in locks if o.key == lock.key):
@@ -339,15 +355,16 @@ def _outside(lock: LeaseSpan, own: list[Operation], trace: Trace) -> Iterator[Mi
     """The holder's part of the race begins before the acquisition, or ends after the release."""
     inside = [each for each in own if lock.covers(each.step)]
     name, steps = _quoted(lock.key), {lock.start, lock.end or lock.start}
+    uses = {each.sent.number for each in uses_of(lock.key, trace)}
     is_empty = all(
-        mentions_key(each.command, lock.key) or each.sent.number in steps
+        each.sent.number in uses | steps
         for each in exchanges(trace)
         if each.worker == lock.worker and lock.covers(each.sent.number)
     )
     for each in own:
         if inside and each.step < lock.start and not each.is_write:
             problem = (
-                f"{lock.worker} read {_quoted(each.target)} (step {each.step}) before it acquired "
+                f"{lock.worker} read {_quoted(each.name)} (step {each.step}) before it acquired "
                 f"{name} (step {lock.start})"
             )
             misuse = Misuse.of(Flaw.NO_SECOND_CHECK, lock.key, problem, steps)

@@ -8,6 +8,7 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
+from locklab.command.report.key_rows import RowKey, is_upsert, key_of_row
 from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.name_guesses import is_session
 from locklab.engine.invariants.ownership import decode_value, values_in
@@ -42,7 +43,7 @@ class Operation:
         where: the column values, or the member of a Redis key, that it selects.
         rows: the old and new versions of the rows that a write changed.
         overwrites: the columns that it sets regardless of their old value, with the new one. The
-            column is "" for a Redis value.
+            column is "" for the value of a `key`.
     """
 
     exchange: Exchange
@@ -60,6 +61,18 @@ class Operation:
     @property
     def step(self) -> int:
         return self.exchange.sent.number
+
+    @property
+    def key(self) -> str:
+        """The Redis key, or that of a row in a cache or lock table. It is "" for other rows."""
+        if self.exchange.command.statement is None:
+            return self.target
+        return row.key if (row := row_key(self.exchange.command)) else ""
+
+    @property
+    def name(self) -> str:
+        """What the user calls this data."""
+        return self.key or self.target
 
     @property
     def is_rejected(self) -> bool:
@@ -103,7 +116,7 @@ class Operation:
     def replaces(self, earlier: Operation) -> bool:
         """Whether this write sets a value that the earlier one has changed."""
         statement = earlier.exchange.command.statement
-        columns = statement.access.assigned_columns if statement else {""}
+        columns = statement.access.assigned_columns if statement and not earlier.key else {""}
         return bool(self.overwrites.keys() & columns) and self.selects(earlier)
 
     def selects(self, write: Operation) -> bool:
@@ -262,9 +275,16 @@ def parameters_of(command: Command) -> Sequence[Any]:
     return decode_parameters(argv if decode_session_settings(argv) is None else argv[:-1])
 
 
+def row_key(command: Command) -> RowKey | None:
+    """Return the key that an SQL statement uses in a table of cache entries or locks."""
+    return command.statement and key_of_row(command.statement, parameters_of(command))
+
+
 def selected_values(command: Command) -> Row:
     """Return the columns that an SQL statement compares with a single value, and those values."""
     assert command.statement
+    if row := row_key(command):
+        return {row.column: _text(row.key)}
     columns, parameters = (
         unwrap_exists(command.statement).access.fixed_columns,
         parameters_of(command),
@@ -288,15 +308,22 @@ def _sql_operations(exchange: Exchange, later: list[Exchange]) -> Iterator[Opera
     access, reply = unwrap_exists(exchange.command.statement).access, exchange.reply
     if reply is None or (reply.startswith(b"-") and failure_in(reply) != DUPLICATE_KEY):
         return
-    where = selected_values(exchange.command)
+    where, row = selected_values(exchange.command), row_key(exchange.command)
+    # Like a SET, this counts even if it stores what is already there, and so affects no row.
+    sets_key = row and is_upsert(exchange.command.statement)
     if not access.tables_written:
         for table in sorted(access.tables):
             yield Operation(exchange, table, False, exchange.completed.number, where)
-    elif has_written(reply):
+    elif sets_key or has_written(reply):
         is_guarded = any(each.column in access.assigned_columns for each in access.conditions)
         overwrites = {} if is_guarded else assigned_values(exchange.command)
         if any(each.sign for each in access.assignments):  # an ORM adds the time to an increment
             overwrites = {name: new for name, new in overwrites.items() if not find_timestamps(new)}
+        if row and (sets_key or overwrites):
+            stored = (
+                bind(e.value, parameters_of(exchange.command)) for e in access.inserted_values
+            )
+            overwrites = {"": ", ".join([*overwrites.values(), *map(_text, stored)])}
         commit = _commit_of(exchange, later)
         joined = {table: tuple(_changed_rows(commit, table)) for table in access.tables_written}
         changed = {table: rows for table, rows in joined.items() if rows}

@@ -19,6 +19,7 @@ from locklab.command.report.races import (
     Race,
     initial_rows,
     operations,
+    stale_reads,
     unwrap_exists,
 )
 from locklab.engine.invariants.effects import SideEffect
@@ -38,6 +39,8 @@ _BOUNDS = {"<": "upper", "<=": "upper", ">": "lower", ">=": "lower"}
 _STRUCTURE = frozenset(",[{")
 #: A flag starts at 0, but an amount that can be used up does not.
 _AMOUNT = re.compile(r"(?=.*[1-9])-?[\d.]+")
+#: A ciphertext or a hash, which SQL cannot look into.
+_OPAQUE = re.compile(r"\S{40,}")
 _IDEMPOTENT_METHODS = b"PUT", b"DELETE"  # RFC 9110, section 9.2.2
 
 
@@ -49,7 +52,7 @@ def is_lost_update(trace: Trace, race: Race) -> bool:
     command = race.write.exchange.command
     if race.write.is_rejected or _uses_later_read(trace, race):
         return False
-    if command.statement is None:
+    if command.statement is None or race.write.key:
         return race.overwrites
     if race.read.found_nothing:
         return False
@@ -108,22 +111,61 @@ def is_session_of_request(trace: Trace, write: Operation) -> bool:
 def for_lost_update(trace: Trace, race: Race) -> Advice:
     """Choose how to change one row or key without overwriting another worker's change."""
     in_redis = not race.write.exchange.command.statement
+    is_session = is_session_of_request(trace, race.write)
+    if _claims_key(trace, race) and not (is_session or _has_other_stale_read(trace, race)):
+        return _how_to_claim(trace, race)
     if in_redis and race.write.overwrites[""].lstrip("-").replace(".", "", 1).isdecimal():
         return _within_redis(race)
-    if is_session_of_request(trace, race.write):
+    if is_session:
         return Advice.SESSION_LOCK
     if in_redis:  # A script cannot redo what the program did to a serialized value.
         return Advice.CHECKLIST
+    if race.write.key:
+        return Advice.LOCK_ENTRY
     serial = _serial_writes(trace, race)
     if race.serial_run(trace) and len(serial) < len(_similar_writes(trace, race)):
-        # A check of one entry would not protect the others in a list or a JSON document.
-        rows = [row.items() for row in race.missed.rows]
-        changed = (value for row in rows[1:] for _, value in row - rows[0])
-        has_entries = any(_STRUCTURE.intersection(value) for value in changed)
-        if has_entries:
+        if not _can_check_in_sql(race.missed):
             return Advice.ROW_LOCK
         return Advice.CLAIM_ROW if _marks_row(race) else Advice.CONDITIONAL_UPDATE
     return Advice.INCREMENT if serial and _only_counts(trace, race, serial[-1]) else Advice.ROW_LOCK
+
+
+def _can_check_in_sql(write: Operation) -> bool:
+    """A check of one entry would not protect the others in a list or a JSON document."""
+    rows = [row.items() for row in write.rows]
+    old = (value for row in rows[1:] for _, value in rows[0] - row)
+    new = (value for row in rows[1:] for _, value in row - rows[0])
+    return not (any(map(_OPAQUE.fullmatch, old)) or any(map(_STRUCTURE.intersection, new)))
+
+
+def _claims_key(trace: Trace, race: Race) -> bool:
+    """Whether the worker set a key that it had found absent, and a serial run sets it only once.
+
+    A counter starts in the same way, but SET NX would lose its second increment.
+    """
+    read, _, write, _ = race
+    is_whole = "" in write.overwrites and "member" not in {*read.where, *write.where}
+    checked = {each.key for each in read.exchange.sent.transition.accesses}
+    is_absent = read.found_nothing and checked <= {read.key}
+    return is_whole and is_absent and len(_serial_writes(trace, race)) == 1
+
+
+def _how_to_claim(trace: Trace, race: Race) -> Advice:
+    """An atomic write comes too late if the worker has done some of the work before it."""
+    read, _, write, _ = race
+    own = (each for each in operations(trace) if each.is_write and each.worker == write.worker)
+    has_written = any(read.step < each.step < write.step for each in own)
+    has_worked = has_written or _has_sent_email(trace, write) or _effects_before(trace, write)
+    return Advice.CLAIM_KEY_FIRST if has_worked else Advice.CLAIM_KEY
+
+
+def _has_other_stale_read(trace: Trace, race: Race) -> bool:
+    """Whether the written value may come from outdated data, as when a worker fills a cache."""
+    return any(
+        read.worker == race.read.worker and race.read.step < read.step < race.write.step
+        for read, _ in stale_reads(operations(trace))
+        if read.name != race.read.name
+    )
 
 
 def _marks_row(race: Race) -> bool:
@@ -148,10 +190,8 @@ def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operat
         return Advice.IDEMPOTENCY if needs_key and not recurs else Advice.CHECKLIST
     in_sql = [bool(each.exchange.command.statement) for each in earlier_damage]
     statement = read.exchange.command.statement
-    if statement is None:
-        if any(in_sql):
-            return Advice.CHECKLIST  # a script cannot include the change in the database
-        return Advice.SAFE_LOCK if _takes_lock(race) else _within_redis(race)
+    if statement is None or read.key:
+        return _for_checked_key(trace, race, earlier_damage)
     if race.is_for_one_row:  # a guarded write would come too late for a change in Redis
         return for_lost_update(trace, race) if all(in_sql) else Advice.ROW_LOCK
     advice = _for_several_rows(trace, race, unwrap_exists(statement))
@@ -162,6 +202,18 @@ def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operat
         # An index alone would reject the duplicate only after the damage.
         return Advice.IDEMPOTENT_CONSUMER if all(in_sql) else Advice.CHECKLIST
     return at_isolation_level(trace, advice, read)
+
+
+def _for_checked_key(trace: Trace, race: Race, earlier_damage: Sequence[Operation]) -> Advice:
+    has_sql_damage = any(each.exchange.command.statement for each in earlier_damage)
+    if _takes_lock(race) and not has_sql_damage:
+        return Advice.SAFE_LOCK
+    if _claims_key(trace, race):
+        return _how_to_claim(trace, race)
+    if race.read.exchange.command.statement:
+        return Advice.LOCK_ENTRY
+    # A script cannot include a change in the database.
+    return Advice.CHECKLIST if has_sql_damage else _within_redis(race)
 
 
 def _takes_lock(race: Race) -> bool:

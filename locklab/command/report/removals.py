@@ -9,6 +9,7 @@ from typing import NamedTuple
 from locklab.command.report.races import Operation
 from locklab.engine.model.exchanges import Exchange
 from locklab.engine.model.redis_calls import Call
+from locklab.engine.model.store import Stream
 
 #: How many arguments each of these has if it names a single item.
 _BY_NAME = {"DEL": 1, "UNLINK": 1, "GETDEL": 1, "HDEL": 2, "SREM": 2, "ZREM": 2, "XDEL": 2}
@@ -37,6 +38,12 @@ class Removal(NamedTuple):
         entry = self.read.exchange.sent.transition.before[self.read.target]
         is_whole = len(self.call.arguments) == 1 and not isinstance(entry.value, bytes)
         return len(self.call.arguments) == _BY_NAME.get(self.call.name) and not is_whole
+
+    @property
+    def has_separate_items(self) -> bool:
+        """Whether each item can have its own ID. Other types may hold counters, which cannot."""
+        entry = self.read.exchange.sent.transition.before[self.read.target]
+        return isinstance(entry.value, list | Stream) or self.call.name in ("SREM", "SPOP")
 
     @property
     def is_short_lived(self) -> bool:

@@ -1,7 +1,8 @@
 """Find the locks that workers keep in a database.
 
 One is either a named lock, such as that of GET_LOCK(), or a row or flag that a worker claims with a
-conditional write and later gives back. Row locks are the subject of other modules.
+conditional write and later gives back. A row of a cache or lock table is followed as a Redis key
+is, by `key_row_spans`. Row locks are the subject of other modules.
 """
 
 import re
@@ -12,6 +13,7 @@ from locklab.command.report.races import (
     Operation,
     assigned_values,
     parameters_of,
+    row_key,
     selected_values,
 )
 from locklab.engine.invariants.locks.leases import LeaseSpan
@@ -34,10 +36,10 @@ _RELEASE_ALL = {"release_all_locks", "pg_advisory_unlock_all"}
 
 @dataclass
 class SqlLock(LeaseSpan):
-    """It has no TTL. For a row, `key` is only a label, which other rows may share."""
+    """With `is_row`, `key` is only a label, which other rows may share."""
 
     is_row: bool = False
-    has_deadline: bool = False  # as in Laravel's `cache_locks`, so that it expires all the same
+    has_deadline: bool = False  # whether its row stores a time at which it expires
 
 
 def sql_locks(trace: Trace, accesses: list[Operation]) -> list[SqlLock]:
@@ -46,8 +48,48 @@ def sql_locks(trace: Trace, accesses: list[Operation]) -> list[SqlLock]:
     return sorted(locks, key=lambda each: each.start)
 
 
+def key_row_spans(trace: Trace, accesses: list[Operation]) -> list[SqlLock]:
+    """Follow every key that a worker creates in a cache or lock table, as `lease_spans` does."""
+    spans: list[SqlLock] = []
+    for write in (each for each in accesses if each.is_write and each.key):
+        statement = write.exchange.command.statement
+        if statement is None or write.is_rejected:
+            continue
+        held = [each for each in spans if each.key == write.key and each.covers(write.step)]
+        if statement.verb == "DELETE":
+            for each in held:
+                each.end, each.has_expired = write.visible_at, False
+                each.is_released = each.worker == write.worker
+        elif not held and write.rows:
+            spans.append(_until_expiry(write, trace))
+    return spans
+
+
+def _until_expiry(claim: Operation, trace: Trace) -> SqlLock:
+    """A conditional UPDATE is atomic too. It takes over a row that has expired."""
+    _, stored = trace.steps[claim.visible_at - 1].transition.changes
+    rows = {
+        name for name, row in stored.items() if row.table_row and row.table_row.key == claim.key
+    }
+    later = trace.steps[claim.step :]
+    end = next((e.number for e in later if rows.intersection(e.transition.passed_deadlines)), None)
+    return SqlLock(
+        claim.worker,
+        claim.key,
+        claim.step,
+        is_atomic=not claim.overwrites,
+        renewed_ms=claim.exchange.sent.at_ms,
+        ttl_ms=None,
+        end=end,
+        has_expired=end is not None,
+        has_deadline=_has_deadline(claim),
+    )
+
+
 def requested_lock(exchange: Exchange) -> str | None:
-    """Return the name of the named lock that a statement asks for."""
+    """Return the named lock that a statement asks for, or the key of the row that it uses."""
+    if row := row_key(exchange.command):
+        return row.key
     return _lock_name(exchange, _ACQUIRE)
 
 
@@ -69,7 +111,7 @@ def _lock_name(exchange: Exchange, function: re.Pattern[str]) -> str | None:
 
 def _named_locks(commands: list[Exchange]) -> Iterator[SqlLock]:
     for index, each in enumerate(commands):
-        name, reply = requested_lock(each), each.reply
+        name, reply = _lock_name(each, _ACQUIRE), each.reply
         if name and reply and not (reply.startswith(b"-") or is_refusal(each.command, reply)):
             later = (e for e in commands[index + 1 :] if e.command.session == each.command.session)
             end = next((e.sent.number for e in later if _ends(each, e)), None)
@@ -89,7 +131,7 @@ def _ends(request: Exchange, later: Exchange) -> bool:
 def _claimed_rows(commands: list[Exchange], accesses: list[Operation]) -> Iterator[SqlLock]:
     """The release counts by what it asks for, because after a takeover it matches no row."""
     commits = {each.step: each.visible_at for each in accesses if each.is_write}
-    for claim in (each for each in accesses if each.rows and not each.is_rejected):
+    for claim in (each for each in accesses if each.rows and not (each.is_rejected or each.key)):
         for later in commands:
             is_own = later.worker == claim.worker and later.sent.number > claim.visible_at
             if is_own and (name := _given_back(claim, later, commands)):

@@ -6,8 +6,10 @@ from locklab.command.report.advice import Advice
 from locklab.command.report.case import Case, Diagnosis, is_damaged, quoted
 from locklab.command.report.context import window_of
 from locklab.command.report.locks import uses_of
-from locklab.command.report.races import stale_reads
+from locklab.command.report.races import Operation, stale_reads
 from locklab.engine.model.redis_calls import Action
+
+_DELETIONS = "DEL", "UNLINK", "DELETE"
 
 
 def stale_entry(case: Case) -> Diagnosis:
@@ -26,13 +28,11 @@ def early_invalidation(case: Case) -> Diagnosis | None:
     writer, reader = case.trace.steps[window[0] - 1].move.worker, divergence.read.worker
     uses = case.damaged
     for clear, miss, fill in zip(uses, uses[1:], uses[2:], strict=False):
-        actions = {each.action for each in fill.exchange.sent.transition.accesses}
         if (
             (clear.worker, miss.worker, fill.worker) == (writer, reader, reader)
-            and clear.target == miss.target == fill.target
-            and clear.is_write
-            and clear.target not in clear.exchange.sent.transition.after
-            and actions & {Action.OVERWRITE, Action.CLAIM}
+            and clear.name == miss.name == fill.name
+            and _clears(clear)
+            and _fills(fill)
             and miss.found_nothing
             and miss.step < divergence.step < fill.step
         ):
@@ -45,25 +45,38 @@ def early_invalidation(case: Case) -> Diagnosis | None:
     return None
 
 
+def _clears(access: Operation) -> bool:
+    if access.exchange.command.statement:
+        return bool(access.key) and access.exchange.command.name == "DELETE"
+    return access.is_write and access.key not in access.exchange.sent.transition.after
+
+
+def _fills(access: Operation) -> bool:
+    if access.exchange.command.statement:
+        return access.exchange.command.name == "INSERT"
+    actions = {each.action for each in access.exchange.sent.transition.accesses}
+    return bool(actions & {Action.OVERWRITE, Action.CLAIM})
+
+
 def late_fill(case: Case) -> Diagnosis | None:
     """A reader stored an old value after the writer had cleared the key.
 
     The engine recognizes only a cache entry with a TTL. Here, the deletion shows that it is one.
     """
     trace, accesses = case.trace, case.accesses
-    latest = {each.target: each for each in accesses if each.is_write}
+    latest = {each.name: each for each in accesses if each.is_write}
     for fill in latest.values():
         if not ("" in fill.overwrites and is_damaged(fill, trace)):
             continue
-        own = (e for e in accesses if e.worker == fill.worker and e.target == fill.target)
+        own = (e for e in accesses if e.worker == fill.worker and e.name == fill.name)
         misses = [each.step for each in own if not each.is_write and each.found_nothing]
         # Deleting an absent key changes nothing, so it is not among the `accesses`.
-        clears = [e for e in uses_of(fill.target, trace) if e.command.name in ("DEL", "UNLINK")]
+        clears = [e for e in uses_of(fill.key, trace) if e.command.name in _DELETIONS]
         for (read, write), clear in product(stale_reads(accesses), clears):
             cleared = clear.sent.number
             if (
                 (read.worker, write.worker) == (fill.worker, clear.worker)
-                and read.target != fill.target
+                and read.name != fill.name
                 and any(miss < read.step for miss in misses)
                 and write.step < cleared < fill.step
             ):

@@ -103,6 +103,27 @@ def test_only_a_short_lived_item_is_to_be_removed_before_its_use(seed, advice):
     assert (found.anomaly, found.advice) == ("check-then-act", advice)
 
 
+@pytest.mark.parametrize(
+    ("seed", "read", "remove", "advice"),
+    [
+        ("RPUSH k 1", "LRANGE k 0 9", "LTRIM k 1 -1", Advice.RECORDED_ITEMS),
+        ("SET k 1", "GET k", "DEL k", Advice.CHECKLIST),
+    ],
+    ids=["a batch", "a counter"],
+)
+def test_items_that_are_stored_before_their_removal_are_to_be_recorded(seed, read, remove, advice):
+    def setup(lab):
+        shop(lab)
+        running(seed)(lab)
+
+    def flush(me):
+        if send(me, read):
+            me.shared.db.execute("UPDATE stock SET n = n + 1")
+            send(me, remove)
+
+    assert diagnosis_of(flush, "A B B B A A", setup).advice is advice
+
+
 def test_a_removal_under_an_expired_lease_needs_no_fencing_token():
     def locked(me):
         if me.redis.set("lock", me.name, nx=True, ex=5) and me.redis.get("k"):
@@ -473,6 +494,22 @@ def test_an_idempotency_key_is_advised_only_if_the_workers_share_none(is_shared,
             me.shared.db.execute("UPDATE stock SET n = n - 1")
 
     assert diagnosis_of(capture, "A B B B A A", shop).advice is advice
+
+
+@pytest.mark.parametrize(
+    ("stored", "advice"), [("new", Advice.CLAIM_ROW), ("eyJpdiI6Ik" * 9, Advice.ROW_LOCK)]
+)
+def test_a_check_of_an_encrypted_value_cannot_move_into_sql(stored, advice):
+    def setup(lab):
+        shop(lab)
+        set_status(lab, stored)
+
+    def use(me):
+        if me.shared.db.execute(STATUS).value == stored:
+            set_status(me, stored[::-1])
+            me.shared.db.execute("UPDATE stock SET n = n - 1")
+
+    assert diagnosis_of(use, "A B B B A A", setup).advice is advice
 
 
 @pytest.mark.parametrize(
