@@ -16,7 +16,8 @@ from locklab.command.report.content import Failure, Report
 from locklab.command.report.locks import locks_in
 from locklab.command.report.races import Operation, operations
 from locklab.command.report.ranking import has_event, ranked_steps
-from locklab.command.report.step_summary import clipped, shows_error, summarize
+from locklab.command.report.shortening import clipped
+from locklab.command.report.step_summary import shows_error, summarize
 from locklab.command.report.terminal import Style, source_line, step_label, step_lines, title_lines
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import IDLE_END, RETURNED, Ended
@@ -96,9 +97,8 @@ class _Table:
 
     def with_line_numbers(self, wrapped: int) -> Iterator[str]:
         """Only the first `wrapped` steps may take a second line."""
-        # The outermost source line is the one that tells a step from the others.
-        sources = {n: each[-1] for n, each in self.failure.sources.items() if each}
-        shown = [sources[step.number] for step in self.steps if step.number in sources]
+        sources = {step.number: self.failure.excerpt.main_source(step) for step in self.steps}
+        shown = list(filter(None, sources.values()))
         # In a tie, the later file wins, because the first reads are often a middleware's.
         files = Counter(each.file for each in reversed(shown) if not each.is_library)
         main_file = max(files, key=files.__getitem__, default="")
@@ -106,7 +106,7 @@ class _Table:
         if main_file:
             yield self.style.fill(f"In {main_file}:")
         for index, step in enumerate(self.steps):
-            source, prefix, suffix = sources.get(step.number), "", ""
+            source, prefix, suffix = sources[step.number], "", ""
             if source and source.file == main_file:
                 prefix = f":{source.line}"
             elif source and (index < wrapped or not source.is_library):

@@ -32,6 +32,21 @@ class Excerpt:
                 waits = ", as time passes" * any(step.move.kind == moves.TIME for step in steps)
                 yield f"... {len(steps)} step{'s' * (len(steps) > 1)}{of}{waits}"
 
+    def main_source(self, step: Step) -> SourceLine | None:
+        """Return the user's line that best tells a step from the same worker's other steps.
+
+        That is the caller of a helper that sends every query, but the line within a service that
+        each worker calls from another place. In a tie, the innermost line wins.
+        """
+        lines = self.sources.get(step.number, [])
+        siblings = (each for each in self.trace.steps if each.move.worker == step.move.worker)
+        places = {tuple(self.sources.get(each.number, ())) for each in siblings}
+        return min(
+            lines,
+            key=lambda line: (line.is_library, sum(line in place for place in places)),
+            default=None,
+        )
+
     def source_lines(self, step: Step) -> Iterator[tuple[str, str]]:
         return locations(self.sources.get(step.number, ()))
 

@@ -14,7 +14,7 @@ from typing import TextIO
 
 from locklab.command.report.content import Caution, Report
 from locklab.command.report.excerpt import Excerpt, locations
-from locklab.command.report.step_summary import shortened_command
+from locklab.command.report.shortening import shortened_command, table_of
 from locklab.engine.model.formatting import shortened, strip_terminal_codes
 from locklab.engine.model.redaction import COPIED_OPTION, without_secrets
 from locklab.engine.model.trace import Step, Trace
@@ -164,6 +164,6 @@ def describe_step(step: Step, in_full: bool) -> str:
     step = step.redacted()
     command, reply = step.command or step.spoken, step.reply
     if not in_full:
-        command = shortened_command(command, _MAX_COMMAND_LENGTH)
+        command = shortened_command(command, _MAX_COMMAND_LENGTH, table_of(step))
         reply = shortened(reply, _MAX_REPLY_LENGTH)
     return f"{command} -> {reply}" if reply else command

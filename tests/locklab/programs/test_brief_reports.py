@@ -72,7 +72,25 @@ def test_a_step_loses_its_timestamp_and_its_backticks_before_its_middle():
     step = replay(worker, "A B", setup=shop).steps[0]
     assert summarize(step, [], 96) == "UPDATE `item` SET `name` = '`x`' ... WHERE `id` = 1 -> 1"
     assert summarize(step, [], 52) == "UPDATE item SET name = '`x`' ... WHERE id = 1 -> 1"
-    assert len(summarize(step, [], 30)) == 30
+    assert summarize(step, [], 30) == "UPDATE item SET ... = 1 -> 1"
+
+
+@pytest.mark.parametrize(
+    ("sql", "essence"),
+    [
+        ("select item.name, item.stock from item where stock in (5, 6) limit 10", "from item"),
+        ("select count(*) as item, max(stock) from item where name <> 'unknown'", "from item"),
+        ("insert or ignore into shop(id,name) values(1234567,'headquarters')", "into shop"),
+        ("update item set name = 'something', stock = stock + 1000 where id = 1", "update item"),
+    ],
+)
+def test_shortened_sql_keeps_its_table_and_only_whole_words(sql, essence):
+    step = replay(lambda me: me.shared.db.execute(sql), "A B", setup=shop).steps[0]
+    for width in range(10, 90):
+        text = summarize(step, [], width)
+        command = text.partition(" -> ")[0]
+        assert essence in command and len(text) <= max(width, 42), text
+        assert set(re.findall(r"\w+", command)) <= set(re.findall(r"\w+", sql)), text
 
 
 def test_an_insert_loses_its_timestamps_and_then_its_columns():
@@ -131,6 +149,41 @@ def test_line_numbers_replace_the_code_only_if_it_does_not_fit():
     text = with_sources(report_of(many_writes, "A" + " B" * 14 + " A" * 13), place)
     assert "In app/Shop.php:" in text and "f();" not in text
     assert re.search(r"1  A +GET n -> \(nil\) \(Other.php:1\)", text) and "28  A  :28  SET" in text
+
+
+@pytest.mark.parametrize("has_helper", [False, True])
+def test_the_steps_point_into_a_service_that_each_worker_calls_from_another_place(has_helper):
+    result = report_of(many_writes, "A" + " B" * 14 + " A" * 13)
+    helper = [SourceLine("db.php", 3, False, "query();")] if has_helper else []
+    sources = {
+        step.number: [
+            *helper,
+            SourceLine("ledger.php", len(step.command), False, "f();"),
+            SourceLine(f"{step.move.worker}.php", 2, False, "record();"),
+        ]
+        for step in result.trace.steps
+    }
+    failure = replace(result.report.failure, sources=sources)
+    text = replace(result, report=replace(result.report, failure=failure)).text(Style())
+    assert "In ledger.php:" in text and text.count(".php") == 1
+    assert re.search(r"1  A  :5 +GET n", text)
+
+
+@pytest.mark.parametrize(
+    ("query", "actual", "serial"),
+    [
+        ("SELECT * FROM item WHERE id = 1", 'stock = 5, updated_at = ""', "stock = 4, updated_at"),
+        ("SELECT id, stock FROM item WHERE stock = 5", "1 row (id = 1, stock = 5)", "no rows"),
+    ],
+)
+def test_a_differing_read_names_its_columns(query, actual, serial):
+    def worker(me):
+        rows = me.shared.db.execute(query).rows
+        me.shared.db.execute("UPDATE item SET stock = stock - 1, updated_at = 'now' WHERE id = 1")
+        me.redis.rpush("seen", str(rows))
+
+    text = str(report_of(worker, "A B B B A A", setup=shop).report.failure.diagnosis.divergence)
+    assert f"returned {actual}, but would return {serial}" in text
 
 
 def test_a_read_that_the_race_does_not_change_is_left_out():
