@@ -167,9 +167,9 @@ def _recording(
         replies[signature_of(command, names)].append(reply)
     written = frozenset(chain(*map(touched_names, steps)))
     recorded = {signature: tuple(each) for signature, each in replies.items()}
-    is_new = not all(name in start for name in written)
+    brought = frozenset(name for name in written if name in start)
     read = next((command for command, _ in sent if command.name in READS), None)
-    return Recording(worker, kind, names, recorded, written, table, is_new, read)
+    return Recording(worker, kind, names, recorded, written, table, brought, read)
 
 
 def _find_obstacles(serial: SerialExecutions, found: Sequence[Recording]) -> dict[Middleware, str]:
@@ -231,7 +231,7 @@ def _obstacle(
 
 
 def _session_obstacle(serial: SerialExecutions, run: SoloRun, own: Recording) -> str | None:
-    if own.is_new:  # Its random ID would differ between runs.
+    if own.written - own.brought:  # Its random ID would differ between runs.
         before = option("before", '"GET /page-with-the-form"')
         return f"{own.worker} starts a new one (unless that is intended, add {before})"
     if not all(name in serial.contents(run.store_state) for name in own.written):

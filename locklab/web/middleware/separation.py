@@ -5,7 +5,7 @@
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum, auto
 from itertools import chain
 from typing import Any, NamedTuple, cast
@@ -62,7 +62,7 @@ class Recording:
         replies: the replies to each of its commands, in order.
         written: the keys and rows that it writes.
         table: the table of those rows, such as "db.sessions", or "" in Redis.
-        is_new: whether one of those is not in the initial data.
+        brought: those of them that are in the initial data. A login also writes a new session.
         read: its first read, if any.
     """
 
@@ -72,7 +72,7 @@ class Recording:
     replies: Mapping[Signature, tuple[bytes, ...]]
     written: frozenset[str]
     table: str
-    is_new: bool
+    brought: frozenset[str]
     read: Command | None = field(compare=False)
 
 
@@ -130,8 +130,12 @@ class Separation(ClientState):
 
     @property
     def watched(self) -> tuple[Recording, ...]:
-        """Those of the sessions that requests bring with them. Their flash messages are results."""
-        return tuple(e for e in self.shared if e.kind is Middleware.SESSION and not e.is_new)
+        """Those of the sessions that requests bring with them. Their flash messages are results.
+
+        If a login moves a session to a new ID, that key or row is compared like any other data.
+        """
+        sessions = (e for e in self.shared if e.kind is Middleware.SESSION and e.brought)
+        return tuple(replace(each, written=each.brought) for each in sessions)
 
     @property
     def session_names(self) -> frozenset[str]:
