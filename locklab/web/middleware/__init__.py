@@ -6,6 +6,7 @@ request_program     the interface of a program that serves a request
 separation          their state, and which of it a search leaves out
 private_middleware  finds them by call stack, and tests what they carry
 shared_middleware   leaves their state out of one comparison
+limiters            recognizes the application's own rate limiter
 refusals            recognizes them in a request that was refused
 sessions            compares sessions by their contents
 session_keys        reads a session's payload

@@ -1,8 +1,8 @@
 """The judge's rules about sessions and throttles.
 
 To add one, write its function, and list it in `RULES` with the judge's rule that it precedes. Only
-`unchanged_session` and `session_contents` can lead to "holds". The last two rules may apply all the
-others again, without the state of the middleware.
+`unchanged_session`, `session_contents` and, with the user's consent, `own_limiter` can lead to
+"holds". The last three rules may apply all the others again, without some of that state.
 """
 
 from dataclasses import replace
@@ -18,8 +18,9 @@ from locklab.engine.invariants.serial.rules import (
     Rule,
     apply_rules,
 )
+from locklab.engine.invariants.serial.uncompared import record_left_out
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.web.middleware import refusals
+from locklab.web.middleware import limiters, refusals
 from locklab.web.middleware.expired_sessions import find_replaced_session
 from locklab.web.middleware.private_middleware import separate
 from locklab.web.middleware.separation import Separation, describe_state
@@ -93,6 +94,25 @@ def _changes_a_retry(data: str, patterns: tuple[str, ...]) -> Doubt:
     return Doubt(Reason.REFUSAL_RECORDED, details, retry_with={"ignore": patterns})
 
 
+def own_limiter(case: Case) -> Case | None:
+    """Only the count of the application's own rate limiter differs, which the user may accept."""
+    serial, first = case.serial, case.first
+    if not (first and (found := serial.shared(limiters.find_limiters))):
+        return None
+    for each in found:
+        if violation := limiters.exceeded_limit(serial, case.store_state, each):
+            return case.with_finding(violation) if case.verdict is UNDECIDED else None
+    if (explained := session_contents(case)) and explained.verdict is HOLDS:
+        return None
+    first = limiters.compared_without(first, found)
+    rest = apply_rules(case.applied, first)
+    if rest.verdict is VIOLATED and case.verdict is UNDECIDED:
+        return None
+    serial.space.findings.add_conditions(each.condition for each in found)
+    record_left_out(serial, case.store_state, (e.name for e in found if not e.table))
+    return rest._replace(first=first, applied=case.applied)  # for the next rules
+
+
 def session_contents(case: Case) -> Case | None:
     """The sessions have other payloads than after a serial run, but may mean the same."""
     space = case.serial.space
@@ -145,6 +165,7 @@ RULES = (
     Rule(expired_session, VIOLATED, UNDECIDED, before=judge.timeout),
     Rule(changed_session, HOLDS, UNDECIDED, before=judge.forbidden_leftover),
     Rule(session_and_leftover, HOLDS, UNDECIDED, before=judge.leftovers),
+    Rule(own_limiter, VIOLATED | UNDECIDED, VIOLATED | UNDECIDED | HOLDS),
     Rule(session_contents, VIOLATED | UNDECIDED, UNDECIDED | HOLDS),
     Rule(shared_middleware, VIOLATED | UNDECIDED, VIOLATED | UNDECIDED),
 )

@@ -1,0 +1,125 @@
+"""The application's own rate limiter: a lost count needs consent, and an exceeded limit fails."""
+
+import pytest
+
+from locklab import explore, serializable_outcome
+from locklab.engine.model.verdict import Reason
+from locklab.engine.report import HOLDS, VIOLATED
+from locklab.stores import sqlite
+from locklab.web.responses.response import Response
+
+ACCEPT = ("burst:tries",)
+
+
+class RedisCache:
+    def __init__(self, me):
+        self.redis = me.redis
+
+    def get(self, key):
+        return int(self.redis.get(key) or 0)
+
+    def add(self, key, value):
+        return self.redis.set(key, value, nx=True, ex=60)
+
+    def put(self, key, value):
+        self.redis.set(key, value, ex=60)
+
+    def increment(self, key):
+        return self.redis.incr(key)
+
+
+class DatabaseCache:
+    def __init__(self, me):
+        self.execute = me.shared.db.execute
+
+    def get(self, key):
+        rows = self.execute("SELECT value FROM cache WHERE key = ?", key).rows
+        return int(rows[0][0]) if rows else 0
+
+    def add(self, key, value):
+        return self.execute("INSERT OR IGNORE INTO cache VALUES (?, ?, 60)", key, value).rowcount
+
+    def put(self, key, value):
+        self.execute("REPLACE INTO cache VALUES (?, ?, 60)", key, value)
+
+    def increment(self, key):
+        sql = "UPDATE cache SET value = value + 1 WHERE key = ? RETURNING value"
+        return int(self.execute(sql, key).rows[0][0])
+
+
+@pytest.fixture(params=[RedisCache, DatabaseCache], ids=["redis", "database"])
+def check(request):
+    def setup(lab):
+        lab.redis.set("stock", 1)
+        lab.shared.db = sqlite(
+            "CREATE TABLE cache (key TEXT PRIMARY KEY, value TEXT, expiration INT)"
+        )
+
+    def run(route, accept=ACCEPT):
+        def worker(me):
+            return route(me, request.param(me))
+
+        return explore(worker, setup=setup, check=serializable_outcome, pauses=0, accept=accept)
+
+    return run
+
+
+def hit(cache):
+    """Count an attempt. Writing the first count again can undo another worker's."""
+    cache.add("tries:timer", 60)
+    is_new = cache.add("tries", 0)
+    count = cache.increment("tries")
+    if count == 1 and not is_new:
+        cache.put("tries", 1)
+    return count
+
+
+def limited(limit, work):
+    def route(me, cache):
+        if cache.get("tries") >= limit:
+            return Response(429)
+        hit(cache)
+        return work(me, cache)
+
+    return route
+
+
+def sell(me, cache):
+    return Response(200 if me.redis.getset("stock", "none") == "1" else 409)
+
+
+def sell_after_a_check(me, cache):
+    return limited(10, sell)(me, cache) if me.redis.get("stock") == "1" else Response(409)
+
+
+def sell_if_first(me, cache):
+    return sell(me, cache) if hit(cache) == 1 else Response(429)
+
+
+@pytest.mark.parametrize("route", [limited(10, sell), sell_after_a_check, sell_if_first])
+def test_another_count_passes_with_the_printed_option(check, route):
+    doubt = check(route, accept=()).leading_doubt
+    assert doubt.reason is Reason.BURST_EXCEEDS_LIMIT and doubt.retry_with == {"accept": ACCEPT}
+    assert check(route).verdict == HOLDS
+
+
+def oversell(me, cache):
+    if me.redis.get("stock") != "1":
+        return Response(409)
+    me.redis.set("stock", "none")
+    return Response(200)
+
+
+def silent_guess(me, cache):
+    if cache.get("tries") < 1:
+        hit(cache)
+    return Response(202)
+
+
+@pytest.mark.parametrize(
+    "route",
+    [limited(1, lambda me, cache: Response(422)), silent_guess, limited(10, oversell)],
+    ids=["two guesses", "the same answer", "another race"],
+)
+def test_the_option_hides_no_race(check, route):
+    assert check(route).verdict == VIOLATED
