@@ -2,6 +2,9 @@
 
 Such a value differs between runs as soon as one of its fields is a timestamp or a token. Its other
 fields are still data, which `random_values` must not mistake for part of that token.
+
+One base64 string has several spellings. PHP's json_encode() puts a backslash before each slash, an
+SQL literal doubles that backslash, and a JSON column drops it.
 """
 
 import base64
@@ -12,9 +15,15 @@ from datetime import datetime
 
 from locklab.web.frameworks.symfony_entries import read_entry
 
+#: A slash in any spelling.
+SLASH = re.compile(rb"(\\*/)")
+#: JSON inside JSON has three backslashes, and an SQL literal of that has six.
+_MAX_BACKSLASHES = 6
 _CONTROL_CHARACTER = re.compile(rb"[\x01-\x08\x0e-\x1f\x7f]")
 #: The standard or the URL-safe alphabet. Shorter random strings may decode to text by chance.
 _BASE64 = re.compile(rb"[0-9A-Za-z+/_-]{16,}={0,2}")
+#: Base64, a path or a bcrypt hash.
+_WORD = re.compile(rb"[\w+/=.$-]+")
 _FROM_URL_SAFE = bytes.maketrans(b"-_", b"+/")
 _PICKLE_PROTOCOLS = b"\x80\x02", b"\x80\x03", b"\x80\x04", b"\x80\x05"
 _PICKLE_LAYOUT = {"PROTO", "FRAME", "BINPUT", "LONG_BINPUT"}
@@ -30,6 +39,24 @@ def is_text(value: bytes) -> bool:
     return not _CONTROL_CHARACTER.search(value)
 
 
+def unescaped(value: bytes) -> bytes:
+    """Remove the backslashes before each slash, unless the value is more than one word."""
+    plain = SLASH.sub(b"/", value)
+    return plain if _WORD.fullmatch(plain) else value
+
+
+def spellings(value: bytes) -> list[bytes]:
+    r"""Return a word with ever more backslashes before its slashes.
+
+    >>> spellings(rb"a\/b")[:3] == [b"a/b", rb"a\/b", rb"a\\/b"]
+    True
+    """
+    plain = unescaped(value)
+    if b"/" not in plain or not _WORD.fullmatch(plain):
+        return [value]
+    return [plain.replace(b"/", b"\\" * count + b"/") for count in range(_MAX_BACKSLASHES + 1)]
+
+
 def decode(value: bytes) -> bytes | None:
     """Return the contents of an encoded value as text, or None if its encoding is unknown.
 
@@ -41,6 +68,7 @@ def decode(value: bytes) -> bytes | None:
         return _pickle_contents(value)
     if entry := read_entry(value):
         return entry.readable if is_text(entry.readable) else None
+    value = unescaped(value)
     if not _BASE64.fullmatch(value):
         return None
     try:

@@ -5,6 +5,11 @@ timestamps, measured durations and its process ID. The value from the first run 
 is the one that the stores, the other workers and the invariants see. In a later run, the *actual*
 value is replaced by the canonical one in commands, and restored in replies.
 
+Runs differ by only a few microseconds, so an ID that comes from the clock can recur in another
+role. If the first run's IDs are 4 and 5, a later run's may be 3 and 4. Its second ID must not be
+taken for the canonical first one, so the mapping is kept one-to-one: once 3 stands for 4, the
+program's own 4 is passed on as 3, until it is matched with 5.
+
 Labels such as `token-A-1` are used only for display; see `locklab.engine.model.formatting`.
 
 Known gaps:
@@ -12,12 +17,13 @@ Known gaps:
 * A program may branch on an unseeded value that happens to give the same result in every run. The
   other branch is then never checked.
 * An amount that happens to equal the process ID that a worker has stored is not compared.
+* Inside an encoded value, a recent `uniqid()` is masked even if the worker has only received it.
 """
 
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
-from itertools import chain, takewhile, zip_longest
+from itertools import chain, pairwise, takewhile, zip_longest
 from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, describe
@@ -26,7 +32,7 @@ from locklab.engine.model.timestamps import DAY_S, start_s
 from locklab.engine.model.value_guesses import MIN_DIGITS, MIN_TOKEN_LENGTH, UUID, is_token
 from locklab.programs.capture import time_limited
 from locklab.programs.determinism.clock import offset_us
-from locklab.programs.determinism.encoded_values import decode, is_text
+from locklab.programs.determinism.encoded_values import SLASH, decode, is_text, spellings, unescaped
 from locklab.sql import parse
 from locklab.stores.http_stub import HttpRequest
 from locklab.stores.sql_commands import without_types
@@ -40,9 +46,18 @@ _PASSWORD_HASH = (
 )
 _INDIVISIBLE = re.compile(rb"(%s)|%s" % (_PASSWORD_HASH, _TIME.pattern))
 #: Separates the parts of a value. Decimal points and the characters of base64 and UUIDs do not.
-_SEPARATOR = re.compile(rb"((?:[^0-9A-Za-z+/=_.-]|(?<![0-9])\.|\.(?![0-9]))+)")
+_SEPARATOR = re.compile(
+    rb"""((?:
+        [^\w+/=.\\-]
+        | \\++(?!/)
+        | (?<![0-9])\. | \.(?![0-9])
+        | (?<=[\w+/=\\-]{16}) \. (?![0-9]{6}) (?=[\w+/=\\-]{16})  # between the parts of a JWT
+    )+)""",
+    re.VERBOSE,
+)
 _NUMBER = re.compile(rb"[0-9]+(\.[0-9]+)?")
-_NAME = re.compile(rb"[\w.=+/-]*")  # the left side of an assignment or comparison; empty after "<"
+#: The left side of an assignment or comparison, which is empty after "<". Base64 only ends in "=".
+_NAME = re.compile(rb"[\w.+/\\-]*=+(?=[^=])")
 #: A Unix timestamp between 2001 and 2096, in seconds, ms, µs or ns.
 _UNIX_TIMESTAMP = re.compile(rb"([1-3][0-9]{9})([0-9]{9}|[0-9]{6}|[0-9]{3}|\.[0-9]+)?")
 _EMBEDDED_TIMESTAMP = re.compile(rb"(?<![0-9])%s(?![0-9])" % _UNIX_TIMESTAMP.pattern)
@@ -134,9 +149,10 @@ def _word_differences(
         is_long = min(len(middle.canonical), len(middle.actual)) >= MIN_TOKEN_LENGTH
         return [middle if is_long and middle.kind else _classify(canonical, actual, pids)]
     diffs = [
-        _classify_part(*pair, pids)
+        diff
         for pair in zip(canonical_parts, actual_parts, strict=True)
-        if pair[0] != pair[1] or _has_uniqid(pair[0])
+        if _may_vary(*pair)
+        for diff in _part_differences(*pair, pids)
     ]
     kinds = {diff.kind for diff in diffs}
     # A short PID could match an unrelated number, so map the whole argument instead.
@@ -174,15 +190,51 @@ def _without_common_ends(first: list[bytes], second: list[bytes]) -> tuple[bytes
     return b"".join(first), b"".join(second)
 
 
-def _classify_part(canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]) -> Difference:
-    """Classify only the value in `name=value`, because "=" does not separate parts."""
-    name, _, value = canonical.rpartition(b"=")
-    other_name, equals, other_value = actual.rpartition(b"=")
-    if equals and name == other_name and _NAME.fullmatch(name):
-        difference = _classify(value, other_value, pids)
-        if difference.kind in (CLOCK, RANDOM):
-            return difference
-    return _classify(canonical, actual, pids)
+def _may_vary(canonical: bytes, actual: bytes) -> bool:
+    return unescaped(canonical) != unescaped(actual) or _has_uniqid(canonical)
+
+
+def _part_differences(
+    canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]
+) -> list[Difference]:
+    """Narrow two parts down to the pieces that vary, provided that each is a token or a time."""
+    found = [_classify(*pair, pids) for pair in _pieces(canonical, actual) if _may_vary(*pair)]
+    if found and all(difference.kind in (CLOCK, RANDOM) for difference in found):
+        return found
+    return [_classify(canonical, actual, pids)]
+
+
+def _pieces(canonical: bytes, actual: bytes) -> list[tuple[bytes, bytes]]:
+    """Cut two parts around the name in `name=value`, and the segments of a path that they share.
+
+    Base64 has "=" and "/" too, so only a comparison can tell whether they separate anything.
+
+    >>> _pieces(b"to=17/a8/Zz19dq", b"to=17/77bc0d1e")
+    [(b'to=', b'to='), (b'17', b'17'), (b'/', b'/'), (b'a8/Zz19dq', b'77bc0d1e')]
+    """
+    name = _NAME.match(canonical)
+    if name and actual.startswith(name[0]):
+        return [(name[0], name[0]), *_pieces(canonical[name.end() :], actual[name.end() :])]
+    ours, theirs = SLASH.split(canonical), SLASH.split(actual)
+    if decode(canonical) or not is_text(canonical) or min(len(ours), len(theirs)) == 1:
+        return [(canonical, actual)]
+    if len(ours) != len(theirs):  # the token has slashes, so only the ends line up
+        size = min(len(ours), len(theirs)) - 1
+        start = _common_length(ours[:size], theirs) // 2 * 2
+        end = _common_length(ours[::-1][: size - start], theirs[::-1]) // 2 * 2
+        for segments in ours, theirs:
+            middle = slice(start, len(segments) - end)
+            segments[middle] = [b"".join(segments[middle])]
+    # An empty segment is only the gap before a leading slash, or between two.
+    shared = [index for index in range(0, len(ours), 2) if b"" != ours[index] == theirs[index]]
+    cuts = sorted({0, len(ours), *(max(at + step, 0) for at in shared for step in (-1, 0, 1, 2))})
+    spans = (slice(*span) for span in pairwise(cuts) if span[0] < len(ours))
+    return [(b"".join(ours[span]), b"".join(theirs[span])) for span in spans]
+
+
+def _common_length(first: list[bytes], second: list[bytes]) -> int:
+    pairs = zip(first, second, strict=False)
+    return sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
 
 
 def _classify(canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]) -> Difference:
@@ -226,8 +278,8 @@ def _to_milliseconds(timestamp: bytes) -> bytes:
     return timestamp[:13] if timestamp.isdigit() else timestamp  # a Unix time in ms has 13 digits
 
 
-def _encoded_data(difference: Difference) -> bytes:
-    """Return the data that is encoded together with a token or timestamp, or b"" if there is none.
+def _encoded_data(difference: Difference) -> tuple[bytes, ...]:
+    """Return the parts of the data that is encoded together with a token or timestamp, if any.
 
     The fields that differ between the two runs are masked, except for the time that they state.
     """
@@ -235,16 +287,16 @@ def _encoded_data(difference: Difference) -> bytes:
     parts = split_parts(decoded or difference.canonical)
     other_parts = split_parts(other_decoded or difference.actual)
     if len(parts) == len(other_parts):
-        data = b"".join(map(_masked, parts, other_parts))
+        data = tuple(map(_masked, parts, other_parts))
     elif decoded and other_decoded:  # a token contains separators, so only the ends line up
         head, tail = (
             _common_start(parts, other_parts),
             _common_start(parts[::-1], other_parts[::-1]),
         )
-        data = b"".join([*head, _MASK, *reversed(tail)])
+        data = *head, _MASK, *reversed(tail)
     else:
-        return b""
-    return data if re.search(rb"\w", data) else b""
+        return ()
+    return data if re.search(rb"\w", b"".join(data)) else ()
 
 
 def _common_start(parts: list[bytes], other_parts: list[bytes]) -> list[bytes]:
@@ -256,8 +308,20 @@ def _common_start(parts: list[bytes], other_parts: list[bytes]) -> list[bytes]:
 def _masked(part: bytes, other: bytes) -> bytes:
     if _are_close_timestamps(part, other):
         return _to_milliseconds(part)
-    varies = part != other and _classify(part, other, (b"", b"")).kind != UNEXPLAINED
-    return _MASK if varies or _has_uniqid(part) else part
+    if not _may_vary(part, other) or _classify(part, other, (b"", b"")).kind == UNEXPLAINED:
+        return part
+    return b"".join(_masked_piece(*pair) for pair in _pieces(part, other))
+
+
+def _masked_piece(piece: bytes, other: bytes) -> bytes:
+    """Mask a piece that varies. One that is encoded in its turn still shows its own data."""
+    if _are_close_timestamps(piece, other):
+        return _to_milliseconds(piece)
+    if not _may_vary(piece, other):
+        return piece
+    if decode(piece) and decode(other):
+        return _MASK + b"".join(_label_suffix(Difference(RANDOM, piece, other)))
+    return _MASK
 
 
 def encodes_fine_timestamp(part: bytes) -> bool:
@@ -270,12 +334,19 @@ def _is_partly_fixed_binary(difference: Difference) -> bool:
     return not is_text(value) and (value[:size] == other[:size] or value[-size:] == other[-size:])
 
 
-def _label_suffix(difference: Difference) -> bytes:
+def _label_suffix(difference: Difference) -> tuple[bytes, ...]:
     """Show the data inside a token, or mark a token that may contain unreadable data."""
     if data := _encoded_data(difference):
-        return b"(%s)" % data.replace(b"\0", b" ")
+        return b"(", *(part.replace(b"\0", b" ") for part in data), b")"
     is_opaque = len(difference.canonical) > _UUID_BYTES and _is_partly_fixed_binary(difference)
-    return OPAQUE_SUFFIX.encode() if is_opaque else b""
+    return (OPAQUE_SUFFIX.encode(),) if is_opaque else ()
+
+
+def _most_masked(first: tuple[bytes, ...], second: tuple[bytes, ...]) -> tuple[bytes, ...]:
+    """Combine the suffixes from two experiments, each of which may have varied other fields."""
+    if len(first) != len(second):
+        return min(first, second, key=lambda parts: len(b"".join(parts)))
+    return tuple(min(pair, key=len) for pair in zip(first, second, strict=True))
 
 
 def _fixed_content(difference: Difference) -> tuple[bytes, ...]:
@@ -284,7 +355,7 @@ def _fixed_content(difference: Difference) -> tuple[bytes, ...]:
     if kind == CLOCK:
         return (_to_milliseconds(value),)
     if data := _encoded_data(difference):
-        return (data,)
+        return data
     if _is_partly_fixed_binary(difference):  # no other value is a safe substitute
         return (value,)
     times = zip(*map(_EMBEDDED_TIMESTAMP.finditer, (value, other)), strict=False)
@@ -301,9 +372,7 @@ class ValueMap:
         pid: this run's process ID.
     """
 
-    def __init__(
-        self, canonical_values: dict[tuple[Any, ...], bytes], worker: str, pid: int
-    ) -> None:
+    def __init__(self, canonical_values: dict[tuple[Any, ...], Any], worker: str, pid: int) -> None:
         self.pid = b"%d" % pid
         self.canonical_pid = canonical_values.setdefault((worker, PROCESS), self.pid)
         self._canonical_values = canonical_values
@@ -311,6 +380,16 @@ class ValueMap:
         self._actual_values: dict[bytes, bytes] = {}  # keyed by canonical value
         self._php_timestamps: set[bytes] = set()
         self._masks: dict[bytes, bytes] = {}  # keyed by actual value
+        #: The canonical form of the worker's unseeded tokens, in all runs.
+        self._varying: set[bytes] = canonical_values.setdefault((worker, RANDOM), set())
+        self._passed_on: dict[bytes, bytes] = {}  # actual values, keyed by their stand-ins
+
+    def blank(self) -> ValueMap:
+        """Return a map for the same run, without any of its values."""
+        return ValueMap(self._canonical_values, self._worker, int(self.pid))
+
+    def is_canonical(self, value: bytes) -> bool:
+        return unescaped(value) in self._actual_values
 
     def possibly_random(self, lines: tuple[Argv, ...]) -> set[bytes]:
         """Return the unmapped parts that might vary. Only a second run can show whether they do.
@@ -324,7 +403,8 @@ class ValueMap:
         pid = _number_pattern(self.pid)
         return {self.pid for line in lines if self.pid in line} | {
             part
-            for part in time_limited(all_parts - self._actual_values.keys())
+            for part in time_limited(all_parts)
+            if not self.is_canonical(part)
             if pid.search(part) or (looks_random(part) and not _is_virtual_timestamp(part))
         }
 
@@ -353,14 +433,34 @@ class ValueMap:
         content = _fixed_content(difference)
         when = now_ms if content else None
         shape = len(difference.canonical), difference.canonical.isdigit()
-        value = self._canonical_values.setdefault(
-            (self._worker, difference.kind, number, shape, content, when), difference.canonical
+        links = self._encoded_tokens(difference)
+        value: bytes = self._canonical_values.setdefault(
+            (self._worker, difference.kind, number, shape, content, when, links),
+            difference.canonical,
         )
         if difference.kind == RANDOM:
+            if self.is_canonical(value):  # it already stands for another of this run's tokens
+                value = self._stand_in(self._actual(difference.canonical))
+            self._canonical_values[self._worker, "links", unescaped(value)] = links
+            self._varying.add(unescaped(value))
             self.label_token(value, number, difference)
         elif difference.kind == CLOCK:
             register_display_name(value, self._display_timestamp(value))
         return value
+
+    def _encoded_tokens(self, difference: Difference) -> tuple[bytes, ...]:
+        """Return the canonical form of each encoded token that is seeded or has been sent alone."""
+        contents = decode(difference.canonical)
+        if not contents:
+            return ()
+        constants = set(_tokens_in(decode(difference.actual) or b""))
+        mapped = {actual: canonical for canonical, actual in self._actual_values.items()}
+        return tuple(
+            mapped.get(part, part)
+            for part in _tokens_in(contents)
+            if not _are_close_timestamps(part, part)
+            if part in mapped or (part in constants and not _has_uniqid(part))
+        )
 
     def label_token(self, value: bytes, number: int, difference: Difference) -> None:
         """Label a token, with the first number from `number` on that no other token has.
@@ -368,6 +468,7 @@ class ValueMap:
         Comparisons with serial runs allow tokens to be renamed, so the label also shows any data
         that `difference` reveals inside the token.
         """
+        value = unescaped(value)
         known, key = self._canonical_values, (self._worker, "label", value)
         while key not in known:
             if known.setdefault((self._worker, "token", number), value) == value:
@@ -375,12 +476,13 @@ class ValueMap:
             number += 1
         # A run with another seed masks more fields, which makes the suffix shorter.
         suffix, suffix_key = _label_suffix(difference), (self._worker, "suffix", value)
-        known[suffix_key] = min(known.get(suffix_key, suffix), suffix, key=len)
+        known[suffix_key] = _most_masked(known.get(suffix_key, suffix), suffix)
         # A token that it encodes, as a session's payload may, must match that token elsewhere.
-        inner = (part for part in split_parts(decode(value) or b"") if looks_random(part))
+        inner = known.get((self._worker, "links", value), _tokens_in(decode(value) or b""))
         labels = (known.get((self._worker, "label", part)) for part in inner)
-        text = b" with ".join([known[key] + known[suffix_key], *filter(None, labels)])
-        register_display_name(value, text.decode())
+        text = b" with ".join([known[key] + b"".join(known[suffix_key]), *filter(None, labels)])
+        for spelling in spellings(value):
+            register_display_name(spelling, text.decode())
 
     def _with_canonical_pid(self, difference: Difference) -> bytes:
         """Replace this run's process ID, except where the other run has the same number."""
@@ -418,7 +520,33 @@ class ValueMap:
         return (text[:ms_end] + offset[: max(len(text) - ms_end, 0)]).ljust(len(text), "0")
 
     def bind(self, canonical: bytes, actual: bytes) -> None:
-        self._actual_values[canonical] = actual
+        """Map a value that two runs have sent, as it is after `canonicalize`."""
+        if not (canonical == actual and self.is_canonical(canonical)):
+            self._actual_values[unescaped(canonical)] = self._actual(actual)
+
+    def bind_unchanged(self, values: tuple[Argv, ...]) -> None:
+        """Map the tokens that happen to have their canonical value, so that no difference shows."""
+        unmapped = (self._varying | self._passed_on.keys()) - self._actual_values.keys()
+        text = b" ".join(chain(*values)) if unmapped else b""
+        for value in unmapped:
+            if value in text and self._actual(value) not in self._actual_values.values():
+                self.bind(value, value)
+
+    def _actual(self, value: bytes) -> bytes:
+        """Return what the program has sent, where `canonicalize` has left an unmapped value."""
+        plain = unescaped(value)
+        return self._passed_on.get(plain, plain)
+
+    def _stand_in(self, actual: bytes) -> bytes:
+        """Return the canonical form of an actual value, which no other value of this run has."""
+        for canonical, other in self._actual_values.items():
+            if other == actual:
+                return canonical
+        for _ in self._actual_values:
+            if actual not in self._actual_values:
+                break
+            actual = self._actual_values[actual]
+        return actual
 
     def mask(self, canonical: bytes, actual: bytes) -> None:
         """Like `bind`, for text that is only logged, so that replies need no translation."""
@@ -426,9 +554,12 @@ class ValueMap:
 
     def canonicalize(self, lines: tuple[Argv, ...]) -> tuple[Argv, ...]:
         """Replace this run's actual values by their canonical values."""
-        substitute = _replacer(
-            self._masks | {actual: canonical for canonical, actual in self._actual_values.items()}
-        )
+        mapped = {actual: canonical for canonical, actual in self._actual_values.items()}
+        for value in self._actual_values.keys() - mapped.keys():
+            if value in self._varying and any(value in word for word in chain(*lines)):
+                mapped[value] = self._stand_in(value)
+                self._passed_on[mapped[value]] = value
+        substitute = _replacer(self._masks | mapped)
         return tuple(tuple(map(substitute, line)) for line in lines)
 
     def canonical_command(self, command: Command, repeated: Command | None = None) -> Command:
@@ -476,7 +607,7 @@ class ValueMap:
         }
         if isinstance(reply, ServerReply):
             return reply.map_text(_replacer(replacements)) if replacements else reply
-        if not any(canonical in reply for canonical in replacements):
+        if not any(canonical in reply for canonical in _in_all_spellings(replacements)):
             return reply
         return _rewrite_resp(reply, _replacer(replacements))
 
@@ -490,11 +621,28 @@ def _number_pattern(number: bytes) -> re.Pattern[bytes]:
     return re.compile(rb"(?<![0-9.])%s(?!\.?[0-9])" % re.escape(number))
 
 
+def _tokens_in(text: bytes) -> list[bytes]:
+    return [unescaped(part) for part in split_parts(text) if looks_random(part)]
+
+
+def _in_all_spellings(values: dict[bytes, bytes]) -> dict[bytes, bytes]:
+    """Add the escaped forms of values with slashes. Each one's replacement is escaped alike."""
+    escaped = {
+        old: new
+        for value, replacement in values.items()
+        if b"/" in value
+        for old, new in zip_longest(spellings(value), spellings(replacement), fillvalue=replacement)
+        if old != replacement
+    }
+    return escaped | values
+
+
 def _replacer(values: dict[bytes, bytes]) -> Callable[[bytes], bytes]:
     """Return a function that applies these replacements. Short values must match the whole text.
 
     Longer values take precedence, because one of them may contain the process ID.
     """
+    values = _in_all_spellings(values)
 
     def substitute(text: bytes) -> bytes:
         if text in values or len(text) < MIN_DIGITS:

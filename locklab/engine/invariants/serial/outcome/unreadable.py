@@ -30,9 +30,9 @@ from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Doubt, Reason
 
-#: Base64 or hexadecimal text that is longer than a usual token or digest.
+#: Base64 or hexadecimal text that is longer than a usual token or digest. JSON may escape a slash.
 _MIN_LENGTH = 88
-_LONG_VALUE = re.compile(rf"[\w+/=-]{{{_MIN_LENGTH},}}")
+_LONG_VALUE = re.compile(rf"(?:[\w+/=-]|\\+/){{{_MIN_LENGTH},}}")
 #: The label of a value that the checker has decoded shows its data, so it is not much shorter.
 _MIN_READABLE_SHARE = 1 / 3
 _LABEL = re.compile(r"token-([A-Z])-([0-9]+)")
