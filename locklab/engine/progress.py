@@ -115,6 +115,7 @@ class Reporter:
         self._clock = display.clock if display else cpu_clock
         self._due_at = self._clock() + (display.initial_delay_s if display else INITIAL_DELAY_S)
         self._asked_at, self._header = self._started_at, ""
+        self._caution = ""
         self.has_reported = False
 
     @property
@@ -138,7 +139,7 @@ class Reporter:
 
     def report(self, status: str) -> None:
         self._due_at, self.has_reported = self._clock() + _REPORT_EVERY_S, True
-        header = without_known_secrets(self._header)
+        header = without_known_secrets(self._caution + self._header)
         self._progress(f"{header}exploring: {status}, {self.elapsed_s:.0f} s")
 
     def announce(self, remaining: str) -> None:
@@ -146,6 +147,10 @@ class Reporter:
         self._header = f"No mistake found so far. Still to check: {remaining}.\n"
         if self.has_reported or self.is_due:
             self.report("starting the next stage")
+
+    def caution(self, text: str) -> None:
+        """Put this above all further messages, so that the user need not wait for the verdict."""
+        self._caution = f"{text}\n"
 
     def preview(self, trace: Trace) -> None:
         """Put a counterexample above all further messages."""

@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from locklab.engine.model.conventions import Conventions
+from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.extension import extension
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.option_names import has_flag, option
@@ -42,16 +43,7 @@ def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
 
 def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     """Name the changed files that are not private to one worker of one program."""
-    changed = [program.changed_files for program in external_programs(functions)]
-    users = Counter(path for files in changed for path in files)
-    paths = sorted(
-        {
-            path.removeprefix(os.getcwd() + os.sep)
-            for files in changed
-            for path, private in files.items()
-            if not private or users[path] > 1
-        }
-    )
+    paths = _shared_paths(functions)
     if not paths:
         return None
     listed = ", ".join(paths[:_MAX_LISTED_FILES])
@@ -63,6 +55,27 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     hint = f"To exclude all of them, add {_ignoring(patterns)}." if len(patterns) > 1 else None
     retry = {"ignore_files": repr(patterns[0])}
     return Doubt(Reason.SHARED_FILE, {"files": listed}, retry_with=retry, hint=hint)
+
+
+def _shared_paths(functions: Iterable[Any]) -> list[str]:
+    changed = [program.changed_files for program in external_programs(functions)]
+    users = Counter(path for files in changed for path in files)
+    return sorted(
+        {
+            path.removeprefix(os.getcwd() + os.sep)
+            for files in changed
+            for path, private in files.items()
+            if not private or users[path] > 1
+        }
+    )
+
+
+class SharedFileCache(LabkitError):
+    """Ends a search that cannot pass, and whose runs would find each other's cache entries."""
+
+
+def shares_file_cache(functions: Iterable[Any]) -> bool:
+    return any(_FRAMEWORKS.file_cache in path for path in _shared_paths(functions))
 
 
 def find_file_cache(functions: Iterable[Any]) -> Doubt | None:

@@ -10,6 +10,7 @@ import time
 import pytest
 
 from locklab import explore, process
+from locklab.engine.progress import Reporter
 from locklab.programs.isolation import seccomp
 from tests.locklab.programs.python_program import command, search
 
@@ -60,6 +61,21 @@ def test_a_shared_file_is_named(code):
     result = search(code)
     assert result.verdict == "undecided"
     assert result.cause.details == {"files": "state"}
+
+
+def test_a_shared_file_is_named_while_the_search_goes_on(monkeypatch):
+    monkeypatch.setattr(Reporter, "is_due", True)
+    worker, messages = process(command("open('state', 'w'); incr(); incr()"), real_time=True), []
+    result = explore(worker, check=lambda lab: None, pauses=0, progress=messages.append)
+    assert result.schedules > 2
+    assert "cannot pass. The workers may share state through files" in messages[-1]
+
+
+def test_a_cache_in_files_ends_the_search_after_the_serial_runs():
+    os.makedirs(folder := "storage/framework/cache/data")
+    result = two_workers(f"open('{folder}/entry', 'w'); incr(); incr()")
+    assert result.verdict == "undecided" and "CACHE_STORE=redis" in str(result)
+    assert not result.schedules
 
 
 def test_generated_code_that_keeps_changing_is_state():
