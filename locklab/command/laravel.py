@@ -1,6 +1,7 @@
 """The options that a request needs in a Laravel application, and the logins of --as."""
 
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -11,7 +12,7 @@ from locklab.command.workers import sends_requests, split_names
 from locklab.engine.model.errors import LabkitError
 from locklab.programs.isolation import seccomp
 from locklab.programs.laravel import defaults
-from locklab.programs.laravel.login import Login
+from locklab.programs.laravel.login import Guest, Login
 from locklab.programs.laravel.project import is_project, read_settings
 from locklab.programs.setup_commands import output_of
 from locklab.stores.load_progress import notify
@@ -42,7 +43,8 @@ def with_defaults(options: Options) -> Options:
     with enforce_time_limit("The settings of the application were still being read"):
         settings = read_settings(Path.cwd(), run)
     defaults.require_stored_sessions(settings)
-    migration = [] if options.sql else [defaults.migration(settings, has_setup=bool(options.setup))]
+    has_tables = options.sql or any(map(defaults.migrates, options.setup))
+    migration = [] if has_tables else [defaults.migration(settings, has_setup=bool(options.setup))]
     chosen = replace(
         options,
         app=defaults.FRONT_CONTROLLER,
@@ -54,6 +56,18 @@ def with_defaults(options: Options) -> Options:
         words.insert(1, f"--dialect {chosen.dialect}")
     notify(f"Laravel: {' '.join(words)} (cache: {settings.cache}, sessions: {settings.sessions})")
     return chosen
+
+
+def setup_commands(options: Options) -> Sequence[str]:
+    """Override Artisan's guard for production, but only if no real database is within reach."""
+    is_private = options.has_database and not (options.allow_connect or options.unprotected)
+    return list(map(defaults.forced, options.setup)) if is_private else options.setup
+
+
+def guest(options: Options) -> Guest | None:
+    """Return what stands in for the login of a worker without --as, in a Laravel application."""
+    root = project_of(options)
+    return Guest(root) if root else None
 
 
 def logins(options: Options, clients: str) -> list[Login]:

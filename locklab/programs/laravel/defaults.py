@@ -1,6 +1,7 @@
 """Choose how to set up a Laravel application, from its settings."""
 
 import os
+import re
 
 from locklab.engine.model.errors import LabkitError
 from locklab.programs.laravel.project import Settings
@@ -10,6 +11,10 @@ from locklab.stores.postgresql import server as postgresql_server
 
 FRONT_CONTROLLER = "public/index.php"
 _DIALECTS = {"mysql": "mysql", "mariadb": "mariadb", "pgsql": "postgresql"}
+#: With --path or --database, a command runs further migrations, and not the usual ones.
+_MIGRATES = re.compile(r"\bartisan\b.*\smigrate(:fresh|:refresh)?(?![\w:-])(?!.*--(path|database))")
+#: In production, these ask for a confirmation, which nobody can give.
+_ASKS = re.compile(r"(\bartisan\s+(?:db:seed|migrate(?::fresh|:refresh)?))(?![\w:-])(?!.*--force)")
 
 
 def require_stored_sessions(settings: Settings) -> None:
@@ -25,6 +30,20 @@ def migration(settings: Settings, has_setup: bool) -> str:
     seed = " --seed" if settings.has_seeder and not has_setup else ""
     # The database is private, so the question that Laravel asks in production does not apply.
     return f"php artisan migrate --force{seed}"
+
+
+def migrates(command: str) -> bool:
+    """Whether a setup command of the user's takes the place of `migration`."""
+    return bool(_MIGRATES.search(command))
+
+
+def forced(command: str) -> str:
+    """Let a setup command seed or migrate the private database even with APP_ENV=production.
+
+    >>> forced("php artisan db:seed RaceSeeder")
+    'php artisan db:seed --force RaceSeeder'
+    """
+    return _ASKS.sub(r"\1 --force", command)
 
 
 def dialect(settings: Settings, has_sql: bool) -> str | None:

@@ -2,19 +2,23 @@
 // A front controller that logs the user ?id= in, for the route at ?method= and ?path=. That route's
 // middleware decides whether the client gets a session or a Sanctum token. The response is JSON,
 // with either the "headers" and the CSRF "token" for later requests, or a "problem".
+// Without an ID, the client is a guest, who gets a session only if the route needs a CSRF token.
 namespace LockLab;
 
 use Illuminate\Auth\Middleware\Authenticate;
 use Illuminate\Contracts\Http\Kernel;
+use Illuminate\Foundation\Http\Middleware\PreventRequestForgery;
+use Illuminate\Foundation\Http\Middleware\VerifyCsrfToken;
 use Illuminate\Http\Request;
+use Illuminate\Pipeline\Pipeline;
+use Illuminate\Session\Middleware\AuthenticateSession;
 use Illuminate\Session\Middleware\StartSession;
 use Laravel\Sanctum\Http\Middleware\EnsureFrontendRequestsAreStateful;
 use Symfony\Component\HttpKernel\Exception\HttpException;
 
 /** Return the middleware of the route to be checked, as in "App\Http\Middleware\Authenticate:web". */
-function middlewareOfRoute(Request $login): array
+function middlewareOfRoute(Request $request): array
 {
-    $request = Request::create($login->root() . $login->query('path'), $login->query('method'));
     try {
         return app('router')->gatherRouteMiddleware(app('router')->getRoutes()->match($request));
     } catch (HttpException $noRoute) {
@@ -34,13 +38,49 @@ function parametersOf(string $class, array $middleware): ?array
     return null;
 }
 
+/** Return the middleware of this class that has no parameters. */
+function subclassesOf(string $class, array $middleware): array
+{
+    return array_filter($middleware, fn ($entry) => is_string($entry) && is_a($entry, $class, true));
+}
+
+function needsCsrfToken(Request $request, array $middleware): bool
+{
+    $base = class_exists(PreventRequestForgery::class) ? PreventRequestForgery::class : VerifyCsrfToken::class;
+    foreach (subclassesOf($base, $middleware) as $class) {
+        if (!(fn () => $this->inExceptArray($request))->call(app($class))) { // A webhook has no session.
+            return true;
+        }
+    }
+    return false;
+}
+
+/**
+ * Let AuthenticateSession store the password's hash, as it does on the first page after a login.
+ * Otherwise the checked request would change its session. The key and the format depend on the
+ * versions of Laravel and Sanctum, so the route's own middleware has to do it.
+ */
+function authenticateSession(string $routeGuard, array $middleware): void
+{
+    $isStateful = parametersOf(EnsureFrontendRequestsAreStateful::class, $middleware) !== null;
+    $pipes = [
+        $isStateful ? config('sanctum.middleware.authenticate_session') : null,
+        function ($request, $next) use ($routeGuard) { // This is what Authenticate would do here.
+            auth()->shouldUse($routeGuard);
+            return $next($request);
+        },
+        ...subclassesOf(AuthenticateSession::class, $middleware),
+    ];
+    app(Pipeline::class)->send(request())->through(array_filter($pipes))->then(fn () => response(''));
+}
+
 function noSuchUser(string $id, string $guard): array
 {
     return ['problem' => "the guard \"$guard\" has no user with the ID $id. Create that user in the "
         . 'seeder, or use an ID that it creates'];
 }
 
-function withSession(string $id, string $guard, array $headers): array
+function withSession(string $id, string $guard, callable $afterLogin, array $headers = []): array
 {
     if (in_array($driver = config('session.driver'), ['array', 'apc', 'cookie'])) {
         return ['problem' => "SESSION_DRIVER is $driver, so Lock Lab cannot see the session. Set "
@@ -49,6 +89,7 @@ function withSession(string $id, string $guard, array $headers): array
     if (!auth($guard)->loginUsingId($id)) {
         return noSuchUser($id, $guard);
     }
+    $afterLogin();
     return ['headers' => (object) $headers, 'token' => csrf_token()];
 }
 
@@ -69,11 +110,15 @@ function withToken(string $id, string $guard, string $sessionGuard): array
 /** Return the middleware that the login needs, and the function that performs it. */
 function chooseLogin(string $id, array $middleware): array
 {
+    if ($id === '') {
+        return [['web'], fn () => ['headers' => (object) [], 'token' => csrf_token()]];
+    }
     $guards = parametersOf(Authenticate::class, $middleware) ?: [config('auth.defaults.guard')];
     foreach ($guards as $guard) {
         $driver = config("auth.guards.$guard.driver");
+        $afterLogin = fn () => authenticateSession($guard, $middleware);
         if ($driver === 'session') {
-            return [['web'], fn () => withSession($id, $guard, [])];
+            return [['web'], fn () => withSession($id, $guard, $afterLogin)];
         }
         if ($driver !== 'sanctum') {
             continue;
@@ -82,10 +127,10 @@ function chooseLogin(string $id, array $middleware): array
         $sessionGuard = collect(config('sanctum.guard', 'web'))->first() ?? 'web';
         $frontend = collect(config('sanctum.stateful'))->map(fn ($host) => trim($host))->filter()->first();
         if (parametersOf(StartSession::class, $middleware) !== null) {
-            return [['web'], fn () => withSession($id, $sessionGuard, [])];
+            return [['web'], fn () => withSession($id, $sessionGuard, $afterLogin)];
         }
         if ($frontend && parametersOf(EnsureFrontendRequestsAreStateful::class, $middleware) !== null) {
-            return [['web'], fn () => withSession($id, $sessionGuard, ['Origin' => "http://$frontend"])];
+            return [['web'], fn () => withSession($id, $sessionGuard, $afterLogin, ['Origin' => "http://$frontend"])];
         }
         return [[], fn () => withToken($id, $guard, $sessionGuard)];
     }
@@ -100,12 +145,18 @@ $app->instance('request', $request);
 $kernel = $app->make(Kernel::class);
 
 // The route is added before the application's own, so that a catch-all route cannot hide it.
+// It has a domain, because Laravel 13 tries such routes first.
 $app->booting(function () use ($app, $request, &$route, &$logIn) {
-    $route = $app['router']->get($request->path(), function () use (&$logIn) {
+    $route = $app['router']->domain($request->getHost())->get($request->path(), function () use (&$logIn) {
         return response()->json($logIn());
     });
 });
 $kernel->bootstrap();
-[$middleware, $logIn] = chooseLogin($request->query('id'), middlewareOfRoute($request));
+$id = $request->query('id', '');
+$checked = Request::create($request->root() . $request->query('path'), $request->query('method'));
+if ($id === '' && !needsCsrfToken($checked, middlewareOfRoute($checked))) {
+    return; // No middleware has run, so nothing has changed.
+}
+[$middleware, $logIn] = chooseLogin($id, middlewareOfRoute($checked));
 $route->middleware($middleware);
 $kernel->terminate($request, $kernel->handle($request)->send());

@@ -1,9 +1,10 @@
 """Log a user of a Laravel application in by ID, without a password or a login form.
 
 `login.php` takes the place of the front controller for this one request, so the application
-creates the session or the token itself.
+creates the session or the token itself. A guest gets a session with a CSRF token in the same way.
 """
 
+import contextlib
 import json
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -12,7 +13,7 @@ from urllib.parse import urlencode
 from locklab.programs.laravel.project import ROOT_VARIABLE
 from locklab.programs.web.application import Application, parse_application
 from locklab.programs.web.request_controller import Conversation, RequestFailed
-from locklab.programs.web.session import Session, path_of
+from locklab.programs.web.session import SAFE_METHODS, Session, path_of
 from locklab.programs.web.syntax import Request
 
 #: Laravel would otherwise remember the login's address, and `back()` would redirect to it.
@@ -38,15 +39,11 @@ class Login:
     def server(self) -> Application:
         app = parse_application(Path(__file__).with_suffix(".php"))
         environment = {**app.environment, ROOT_VARIABLE: str(self.root)}
-        return replace(app, text="the login of --as", environment=environment)
+        return replace(app, text="the login script", environment=environment)
 
     def send(self, route: Request, session: Session) -> Conversation:
         """Give the session what it needs for a request to this route."""
-        query = {"id": self.user, "method": route.method, "path": path_of(route)}
-        # A host or a tenant's header may select the users. Placeholders have no value yet.
-        headers = [(name, value) for name, value in route.headers if "{" not in (value or "")]
-        target = f"/_locklab/login?{urlencode(query, errors='surrogateescape')}"
-        request = Request(str(self), "GET", target, (*headers, _NOT_A_PAGE), is_json=True)
+        request = self._request_for(route)
         response = yield session.completed(request)
         try:
             result = json.loads(response.body)
@@ -58,3 +55,36 @@ class Login:
                 f"{self}: the login {response.comparable().describe()}. Read the application's "
                 "log, or log in with --before instead."
             ) from None
+
+    def _request_for(self, route: Request) -> Request:
+        query = {"id": self.user, "method": route.method, "path": path_of(route)}
+        # A host or a tenant's header may select the users. Placeholders have no value yet.
+        headers = [(name, value) for name, value in route.headers if "{" not in (value or "")]
+        target = f"/_locklab/login?{urlencode(query, errors='surrogateescape')}"
+        return Request(str(self), "GET", target, (*headers, _NOT_A_PAGE), is_json=True)
+
+
+class Guest(Login):
+    """A visitor who has loaded the page with the form, but is not logged in."""
+
+    def __init__(self, root: Path) -> None:
+        super().__init__("", "", "", root)
+
+    def __str__(self) -> str:
+        return "a guest's first visit"
+
+    @staticmethod
+    def may_need_token(request: Request) -> bool:
+        """Only the application knows for sure, but an API's client should not wait for it."""
+        is_api = path_of(request).startswith("/api/") or request.has_header("Authorization")
+        loads_page = request.method in SAFE_METHODS or request.action
+        return not (loads_page or is_api or request.has_header("Cookie"))
+
+    def send(self, route: Request, session: Session) -> Conversation:
+        """If this fails, the checked request shows why, or shows that it needs no token."""
+        request = self._request_for(route)
+        response = yield session.completed(request)
+        token = ""
+        with contextlib.suppress(ValueError, KeyError, TypeError):
+            token = json.loads(response.body)["token"]
+        session.log_in(request, response, {}, token)

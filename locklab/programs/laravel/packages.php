@@ -13,6 +13,10 @@ return (static function ($app): array {
     require __DIR__ . '/mail.php';
     require_once __DIR__ . '/hashing.php';
     require __DIR__ . '/scheduler.php';
+    require __DIR__ . '/servers.php';
+    if (getenv('LABKIT_EXCEPTION_FILE')) {
+        require __DIR__ . '/setup_failure.php';
+    }
 
     // Commands such as optimize:clear must find the real file. Child processes still get this one,
     // because they inherit getenv().

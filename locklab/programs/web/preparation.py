@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urljoin, urlsplit
 
 from locklab.engine.model.errors import LabkitError
-from locklab.programs.laravel.login import Login
+from locklab.programs.laravel.login import Guest, Login
 from locklab.programs.web import livewire
 from locklab.programs.web.application import Application
 from locklab.programs.web.exchange import RawResponse
@@ -109,7 +109,10 @@ class Preparation:
 
 
 def plan_preparation(
-    workers: Mapping[str, Any], before: Sequence[tuple[str, str]] = (), logins: Sequence[Login] = ()
+    workers: Mapping[str, Any],
+    before: Sequence[tuple[str, str]] = (),
+    logins: Sequence[Login] = (),
+    guest: Guest | None = None,
 ) -> Preparation | None:
     """Give the request workers their sessions, and return the requests that fill them, if any.
 
@@ -118,6 +121,7 @@ def plan_preparation(
             Workers that are named together, as in "AB", share a session. Without names, the
             request is sent once in every session.
         logins: these come first, and their workers share sessions in the same way.
+        guest: comes first in every other session that may need a CSRF token at once.
     """
     clients = {name: each for name, each in workers.items() if isinstance(each, RequestWorker)}
     entries = [
@@ -151,7 +155,20 @@ def plan_preparation(
         for name, worker in clients.items()
         if worker.request.action
     ]
+    if guest:
+        own = [
+            _Step(groups[n], each, each.sessions[n], each.request) for n, each in clients.items()
+        ]
+        steps = [*_guest_steps(guest, [*steps, *own]), *steps]
     return Preparation(steps) if steps else None
+
+
+def _guest_steps(guest: Guest, steps: Sequence[_Step]) -> Iterator[_Step]:
+    """A session that begins with a login or by loading a page gets its token from there."""
+    for session in dict.fromkeys(step.session for step in steps):
+        first = next(step for step in steps if step.session is session)
+        if not first.login and guest.may_need_token(first.request):
+            yield replace(first, login=guest)
 
 
 @dataclass(frozen=True)

@@ -82,6 +82,7 @@ class Session:
 
     def completed(self, request: Request) -> Request:
         """Add the cookies, the token and the origin, unless the user has given those headers."""
+        names_origin = request.has_header("Origin")
         request = _with_headers(self.filled(request), self._login_headers)
         if request.action:
             component = matching(self.components, request)[0]  # `Preparation` has opened it
@@ -109,6 +110,8 @@ class Session:
             is_browser = request.is_form or request.has_header("Cookie") or any(headers.values())
             if is_browser and not any(_INSTEAD_OF_ORIGIN.fullmatch(h) for h, _ in request.headers):
                 headers["Origin"] = f"http://{request.host}"
+            if is_browser and not names_origin:  # Laravel 13 may accept nothing else.
+                headers["Sec-Fetch-Site"] = "same-origin"
         return _with_headers(request, headers)
 
     def _token_fields(self, path: str) -> dict[str, str]:

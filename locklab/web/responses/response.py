@@ -105,8 +105,11 @@ class Response(Answer):
         cookie = dict(self.parts).get(f"{COOKIE}.messages", "")
         saved = saved._replace(flash=saved.flash or " ".join(read_django_messages(cookie)))
         parts = (*self.parts, (SESSION, _tidy(str(saved)))) if str(saved) else self.parts
-        extract = self.extract or shortened(_tidy(saved.flash), _MAX_EXTRACT)
-        return replace(self, extract=extract, parts=parts, saved_session=saved)
+        return replace(self.quoting(saved.flash), parts=parts, saved_session=saved)
+
+    def quoting(self, flash: str) -> Response:
+        """Quote a flash message if the body has nothing to quote. This changes no comparison."""
+        return replace(self, extract=self.extract or shortened(_tidy(flash), _MAX_EXTRACT))
 
     def with_exception(self, message: str) -> Response:
         """Add what the application has logged as the reason for a failure, and quote that."""

@@ -16,6 +16,8 @@ from locklab.command.explore_options import Options
 from locklab.command.replay_line import command_line
 from locklab.engine.model.errors import LabkitError
 from locklab.programs.web.application import parse_application
+from locklab.programs.web.preparation import plan_preparation
+from locklab.programs.web.request_worker import request
 from tests.project.source import ROOT
 
 pytestmark = pytest.mark.needs("current-php", "mariadb", "virtual-time")
@@ -58,9 +60,13 @@ namespace {
         throw_if(DB::table('users')->where('id', 7)->exists(), new Exception('Already joined.'));
         DB::table('users')->insert(['id' => 7, 'email' => 'cy@example.test', 'password' => '']);
     });
+    Route::post('/closed', fn () => back()->with('problem', 'We are closed.'))->middleware('web');
     Route::post('/busy', fn () => throw new Illuminate\Contracts\Cache\LockTimeoutException);
     Route::post('/broken', fn () => throw new Exception('No doctor is in.'));
-    Route::post('/count', fn () => DB::table('users')->increment('credit', Cache::increment('n')));
+    Route::post('/settings', function () {
+        Cache::forever('shop', 'Tea');
+        array_map(fn () => DB::table('users')->increment('credit'), range(1, 4));
+    });
 }
 """
 FACADES = [
@@ -119,6 +125,8 @@ def test_the_defaults_follow_the_options_that_are_given(shop, capsys):
         "(cache: database, sessions: database)\n"
     )
     assert chosen(setup=["seed"], dialect="mariadb")[1:] == ("mariadb", [MIGRATE, "seed"])
+    assert chosen(setup=[own := "env NEW=1 php artisan migrate:fresh --seed"])[2] == [own]
+    assert chosen(setup=[more := "php artisan migrate --path=tenant"])[2] == [MIGRATE, more]
     assert chosen(sql=["a.sql"])[1:] == ("mysql", [])
     assert chosen(sql=["a.sql"], setup=["seed"])[2] == ["seed"]
     assert chosen(app="public") == ("public", None, [])
@@ -226,7 +234,7 @@ def test_each_route_gets_the_login_that_its_guard_accepts(shop):
 @pytest.mark.parametrize(
     ("words", "variables", "message"),
     [
-        ([REDEEM], {}, "got 419 .* --as A=1 --as B=2 for two users, or with --as 1"),
+        ([REDEEM], {}, "got 401 .* --as A=1 --as B=2 for two users, or with --as 1"),
         (["POST /token"], {}, "got 401 .* Log in first, with --as A=1 --as B=2"),
         ([REDEEM, "--as=9"], {}, '--as 9: the guard "web" has no user with the ID 9'),
         (["POST /token", "--as=9"], {}, 'the guard "sanctum" has no user with the ID 9'),
@@ -234,6 +242,7 @@ def test_each_route_gets_the_login_that_its_guard_accepts(shop):
         ([REDEEM, "--as=1"], {"SESSION_DRIVER": "array"}, "SESSION_DRIVER is array"),
         ([REDEEM, "--as=1"], {"SESSION_DRIVER": "file"}, "stored in a file.*SESSION_DRIVER"),
         (["POST /api/customers"], {}, "got 422 .* date is 2026-01-01, and --start"),
+        (["POST /closed"], {"SESSION_DRIVER": "file"}, 'got 302 to / ."problem: We are closed."'),
         (["POST /broken"], {}, "got 500 .* last lines: No doctor is in. "),
         (["POST /busy"], {}, 'got 500 ."LockTimeoutException".'),
         (["POST /lock"], {"CACHE_STORE": "file"}, "uses a lock in .* CACHE_STORE=redis"),
@@ -246,8 +255,9 @@ def test_a_check_that_cannot_work_says_what_to_change(words, variables, message,
 
 
 @pytest.mark.repeat
-def test_a_cache_in_files_is_named(shop):
-    exit_code, report = explore("POST /count", CACHE_STORE="file")
+def test_a_cache_in_files_is_named_after_the_serial_runs(shop):
+    exit_code, report = explore("POST /settings", "--json", CACHE_STORE="file")
+    assert int(re.findall(r'"program_runs": (\d+)', report)[0]) < 12, report
     assert exit_code == 2 and "CACHE_STORE=redis" in report and "--ignore-file" not in report, (
         report
     )
@@ -259,3 +269,77 @@ def test_file_sessions_work_with_separate_logins(shop):
         REDEEM, "--as=A=1", "--as=B=2", SESSION_DRIVER="file", CACHE_STORE="file"
     )
     assert exit_code == 1 and "Check-then-act" in report, report
+
+
+#: Each worker reports what its session held before the request's own middleware could add to it.
+HOSTED_ROUTES = r"""
+use Illuminate\Session\Middleware\AuthenticateSession;
+use Illuminate\Support\Facades\{Cache, DB};
+$visit = function () {
+    Cache::increment('visits');
+    DB::table('users')->increment('credit');
+    $cookie = request()->hasCookie(config('session.cookie')) ? 'known' : 'new';
+    $loaded = base64_decode(DB::table('sessions')->find(session()->getId())->payload ?? '');
+    $hash = str_contains($loaded, 'password_hash_web') ? 'with' : 'without';
+    return "$cookie visitor $hash hash";
+};
+Route::domain('localhost')->get('/{any}', fn () => 'a page')->where('any', '.*');
+Route::post('/member', $visit)->middleware([Authenticate::class, AuthenticateSession::class]);
+Route::post('/guest', $visit);
+Route::post('/hook', $visit);
+$csrf = Illuminate\Foundation\Http\Middleware\PreventRequestForgery::class;
+$csrf::except('hook');
+$csrf::useOriginOnly();
+"""
+CLUSTER = """'options' => ['cluster' => 'redis'], 'clusters' => [
+    'default' => [$node = ['host' => env('REDIS_HOST'), 'port' => env('REDIS_PORT')]],
+    'cache' => [$node],
+], 'unused' =>"""
+
+
+def test_the_settings_of_a_hosted_application_need_no_option(shop):
+    """It is in production, with TLS, a Redis Cluster, a domain and origin-only CSRF protection."""
+    with (shop / "routes/web.php").open("a") as routes:
+        routes.write(HOSTED_ROUTES)
+    database = shop / "config/database.php"
+    edit(database, "'strict' => true,", "'options' => [Pdo\\Mysql::ATTR_SSL_CA => __FILE__],")
+    edit(database, "'default' => ['url'", f"{CLUSTER} ['url'")
+    edit(database, "'cache' => ['url'", "'spare' => ['url'")
+    (shop / ".env").write_text("APP_ENV=production\nCACHE_STORE=redis\n", "utf-8")
+    workers = "A=POST /member", "B=POST /guest", "C=POST /hook"
+    _, report = explore(*workers, "--as=A=1", "--setup=php artisan db:seed", "--dry-run")
+    expected = ["known visitor with", "known visitor without", "new visitor without"]
+    assert re.findall(r"\w+ visitor \w+", report)[:3] == expected, report
+
+
+def test_only_a_guest_whose_first_request_may_need_a_token_asks_for_one(shop):
+    def prepares(text):
+        return plan_preparation({"A": request("public", text)}, guest=laravel.guest(Options()))
+
+    assert prepares("POST /cart")
+    assert not any(map(prepares, ["GET /cart", "POST /api/cart", "POST /cart Authorization:x"]))
+
+
+def test_artisan_is_forced_only_if_it_can_reach_no_real_database():
+    def commands(**options):
+        return laravel.setup_commands(Options(setup=["php artisan migrate"], **options))
+
+    assert commands(dialect="mysql") == [MIGRATE]
+    for options in {"allow_connect": ["db.test:3306"]}, {"unprotected": True}:
+        assert commands(dialect="mysql", **options) == commands() == ["php artisan migrate"]
+
+
+@pytest.mark.sample(1)
+@pytest.mark.parametrize(
+    ("file", "code", "advice"),
+    [
+        ("app/Providers/AppServiceProvider.php", "User::first();", "while it started"),
+        ("database/seeders/DatabaseSeeder.php", "User::findOrFail(9);", "Correct the seeder"),
+        ("database/seeders/DatabaseSeeder.php", "User::whereRaw('(')->first();", "--dialect mysql"),
+    ],
+)
+def test_a_failed_setup_names_the_applications_line_and_a_way_out(file, code, advice, shop):
+    edit(shop / file, "void\n    {", f"void\n    {{ \\App\\Models\\{code}")
+    exit_code, report = explore(REDEEM)
+    assert exit_code == 3 and re.search(rf"threw \w+ at {file}:\d+: .*{advice}", report), report
+    assert "does not simulate" not in report

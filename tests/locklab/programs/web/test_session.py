@@ -114,6 +114,12 @@ def test_only_an_unsafe_request_of_a_browser_gets_its_own_origin(text, origin):
     assert sent(Session(), text)[0].get("Origin") == origin
 
 
+def test_a_browser_calls_its_request_same_origin_unless_the_user_names_an_origin():
+    assert sent(Session(), "POST / -f a=1")[0]["Sec-Fetch-Site"] == "same-origin"
+    for text in "POST / -f Origin:https://other.test", "POST /api/login a=1":
+        assert "Sec-Fetch-Site" not in sent(Session(), text)[0]
+
+
 def test_a_cookie_or_a_token_makes_a_client_a_browser():
     page = '<meta name="csrf-token" content="one">'
     for session in session_after(cookies=["a=1; path=/"]), session_after(page):
