@@ -13,7 +13,7 @@ Known gaps:
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from locklab.engine.invariants.data_access import DataAccess, Write
 from locklab.engine.invariants.incidental import printed_error, substantial_writes
@@ -45,6 +45,14 @@ class DataNeed(ABC):
     def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]: ...
 
     def __call__(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+        """A client may be turned away with the status of a success, so its answer is quoted."""
+        answers = evidence.data.solo_answers
+        worker = min((name for name, each in answers.items() if each.extract), default=None)
+        quote = f"Alone, worker {worker} {answers[worker].describe()}. " if worker else ""
+        for doubt in self._doubts(invariant, evidence):
+            yield replace(doubt, hint=f"{quote}{doubt.hint}")
+
+    def _doubts(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
         failures = [
             [write for write in writes if is_failed_job(write.record)]
             for writes in evidence.data.solo_writes

@@ -11,7 +11,7 @@ from locklab.engine.invariants.locks.leases import writes_if_absent
 from locklab.engine.invariants.ownership import delivered_replies
 from locklab.engine.invariants.serial.comparison.records import Record, delta
 from locklab.engine.invariants.serial.serializability import SoloRun
-from locklab.engine.model.answer import answer_in
+from locklab.engine.model.answer import Answer, answer_in
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import scan
 from locklab.engine.model.store import Contents, frozen
@@ -43,6 +43,7 @@ class DataAccess:
         found: the tables in which a query found rows.
         solo_writes: the net changes of each worker when it runs alone.
         solo_output: the closing lines of each of those runs.
+        solo_answers: what each worker's client gets in those runs, if it has one.
         solo_end_ms: the time of the latest step in those runs.
         filled_once: the queues that are the work of one of those runs; see `queued_jobs`.
         has_requests: whether one of those runs is an HTTP request.
@@ -54,6 +55,7 @@ class DataAccess:
         self.found: set[str] = set()
         self.solo_writes: list[list[Write]] = []
         self.solo_output: list[tuple[str, ...]] = []
+        self.solo_answers: dict[str, Answer] = {}
         self.solo_end_ms = 0
         self.filled_once: set[str] = set()
         self.has_requests = False
@@ -91,6 +93,8 @@ class DataAccess:
     def record_solo_run(self, run: SoloRun, start: Contents, end: Contents) -> None:
         self.solo_writes.append(list(writes_between(start, end)))
         self.solo_output.append(run.ended.output)
+        if answer := answer_in(run.ended):
+            self.solo_answers[run.worker] = answer
         self.has_requests |= answer_in(run.ended) is not None
         for step in run.steps:
             self.solo_end_ms = max(self.solo_end_ms, step.at_ms)

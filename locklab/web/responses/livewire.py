@@ -137,11 +137,11 @@ class LivewireResponse(Response):
             return "Check that the initial data has the record that the action refers to."
         if self.status == 419:
             return (
-                "Livewire answers that if a property or a parameter has the wrong type. Write a "
-                "number as count:=2, and put APP_DEBUG=true before the command to see the error."
+                "Livewire answers that if a method or a property is unknown or locked, or a value "
+                "has the wrong type. Put APP_DEBUG=true before the command to see the error."
             )
         if self.is_failure:
-            return "Check that the component has this public method and these properties."
+            return f"Check the names of the method and the properties. {super().advice()}"
         return super().advice()
 
     @property

@@ -51,6 +51,8 @@ function call(string $method, array $parameters, array &$data, array &$memo): ar
         case 'pick':
             $data['form'][0]['code'] = $parameters[0];
             return [];
+        case 'peek':
+            return ['html' => '<div>' . ($redis->get('open') ?: 'We are closed.') . '</div>'];
         case 'add':
             $redis->incrBy('cart:' . ($data['product'][1]['key'] ?? $memo['name']), $parameters[0]);
             return [];
@@ -66,7 +68,7 @@ function call(string $method, array $parameters, array &$data, array &$memo): ar
             }
             return ['html' => "<div wire:id='{$memo['id']}'>{$memo['errors']['form.code'][0]}</div>"];
     }
-    respond(500, 'Server Error');
+    respond(419, 'Page Expired'); // Livewire 3 answers 500.
 }
 
 function update(array $request): array

@@ -145,6 +145,7 @@ def test_a_double_click_that_works_twice_does_not_pass():
     ("text", "message"),
     [
         ("/gifts gift-form.claim", r'error \("The code field is required."\).*Check form.code '),
+        ("/gifts gift-form.clam", "got 419 .* a method or a property is unknown"),
         ("/gifts gift.claim", 'no component "gift". It has: shop.gift-form, row, panel, child'),
         ("/gifts row.add(1)", r'2 instances of "row"\. .*row\[1\]\.add.*properties are: product'),
         ("/gifts?v=none row[1].add(1)", "Add @livewireScripts"),
@@ -156,6 +157,12 @@ def test_a_double_click_that_works_twice_does_not_pass():
 def test_an_action_that_cannot_run_says_what_to_do(text, message):
     with pytest.raises(LabkitError, match=message):
         check(f"LIVEWIRE {text}")
+
+
+@slow
+def test_an_action_that_only_shows_why_it_does_nothing_is_quoted():
+    with pytest.raises(AssertionError, match=r'worker A got 200 \("We are closed."\)'):
+        check("LIVEWIRE /gifts gift-form.peek")
 
 
 @slow
