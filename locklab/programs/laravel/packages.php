@@ -13,6 +13,7 @@ return (static function ($app): array {
     require __DIR__ . '/mail.php';
     require_once __DIR__ . '/hashing.php';
     require __DIR__ . '/scheduler.php';
+    require __DIR__ . '/vite.php';
     require __DIR__ . '/servers.php';
     if (getenv('LABKIT_EXCEPTION_FILE')) {
         require __DIR__ . '/setup_failure.php';
