@@ -27,7 +27,7 @@ from locklab.engine.invariants.serial.outcome.history import Conflicts, History,
 from locklab.engine.invariants.serial.rules import Case
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.answer import answers_in
-from locklab.engine.model.store import Contents, Key, without_database
+from locklab.engine.model.store import Contents, Key, in_database, split_database, without_database
 from locklab.engine.model.timestamps import as_text
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.model.violations import Breach, Place, Violation
@@ -55,7 +55,8 @@ class Limiter(NamedTuple):
 
     @property
     def names(self) -> tuple[str, str]:
-        return self.name, self.name + FrameworkConventions.throttle_suffix
+        database, count = split_database(self.name)
+        return self.name, in_database(database, count + FrameworkConventions.throttle_suffix)
 
     @property
     def condition(self) -> Doubt:

@@ -13,7 +13,7 @@ ACCEPT = ("burst:tries",)
 
 class RedisCache:
     def __init__(self, me):
-        self.redis = me.redis
+        self.redis = me.client(db=1)  # as in Laravel
 
     def get(self, key):
         return int(self.redis.get(key) or 0)
