@@ -34,6 +34,15 @@ from locklab.engine.invariants.serial.comparison.matching import Item
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
 
 
+def bookkeeping_rank(record: Record) -> int:
+    """Rank a record for a report: business data, then queues and caches, sessions, and logs."""
+    if is_log(record):
+        return 3
+    if is_session(record):
+        return 2
+    return 1 if is_queue(record) or is_cache(record) else 0
+
+
 class Bookkeeping:
     """Classifies differences.
 

@@ -6,6 +6,7 @@ from collections.abc import Hashable, Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from locklab.engine.invariants.serial.comparison.atoms import TOKEN
 from locklab.engine.invariants.serial.comparison.matching import Item, Renaming
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
 from locklab.engine.model.formatting import ELLIPSIS, excerpt, shortened
@@ -43,6 +44,8 @@ class Difference:
         is_reordered: whether both are lists with the same items, apart from generated IDs, tokens
             and the time that passed.
         link: why the cells differ, if they have the same text.
+        is_reference: whether only generated IDs and tokens differ or, if the record is extra or
+            missing, whether it has the ID of another new record, as an order's lines do.
     """
 
     actual: Record | None
@@ -50,6 +53,7 @@ class Difference:
     cells: tuple[int, ...]
     is_reordered: bool = False
     link: Link | None = None
+    is_reference: bool = False
 
     @property
     def record(self) -> Record:
@@ -197,11 +201,23 @@ def explain(
             )
             is_alike = all(_value(item.record, i) == _value(other.record, i) for i in cells)
             link = _link(item, other, renaming, actual) if cells and is_alike else None
-            yield Difference(item.record, other.record, cells, is_reordered, link)
+            is_reference = bool(cells) and all(_differs_in_symbols(item, other, i) for i in cells)
+            yield Difference(item.record, other.record, cells, is_reordered, link, is_reference)
         else:
-            yield Difference(item.record, None, tuple(item.cells))
+            yield Difference(item.record, None, tuple(item.cells), is_reference=_refers(item))
     for group in groups.values():
-        yield from (Difference(None, item.record, tuple(item.cells)) for item in group)
+        for item in group:
+            yield Difference(None, item.record, tuple(item.cells), is_reference=_refers(item))
+
+
+def _differs_in_symbols(actual: Item, expected: Item, cell: int) -> bool:
+    ours, theirs = actual.cells.get(cell), expected.cells.get(cell)
+    return bool(ours and theirs and ours.symbols and ours.shape == theirs.shape)
+
+
+def _refers(item: Item) -> bool:
+    symbols = {symbol for term in item.cells.values() for symbol in term.symbols}
+    return any(domain != TOKEN for domain, _ in symbols.difference(item.name.symbols))
 
 
 def _link(item: Item, expected: Item, renaming: Renaming, actual: list[Item]) -> Link | None:

@@ -88,3 +88,40 @@ def test_the_damage_is_named_although_a_logged_out_user_would_leave_the_same_dat
     schedule = "A B B B t t A A A A B B"
     broken = replay(worker, schedule, setup=log_in, check=serializable_outcome).broken
     assert broken.startswith("n is 1 at the end, but would be 2")
+
+
+def helpdesk(lab):
+    lab.shared.db = sqlite(
+        "CREATE TABLE tickets (id INTEGER PRIMARY KEY, number INT, author TEXT)",
+        "CREATE TABLE alerts (id INTEGER PRIMARY KEY, ticket INT, number INT, author TEXT)",
+        "CREATE TABLE jobs (id INTEGER PRIMARY KEY, ticket INT, number INT, author TEXT)",
+    )
+
+
+@pytest.mark.parametrize(
+    ("table", "values", "is_read"),
+    [("alerts", "min(id), 0", True), ("alerts", "0, number", False), ("jobs", "0, number", True)],
+    ids=["a reference", "data that nobody reads", "a queue"],
+)
+def test_the_business_data_is_named_before_what_follows_from_it(table, values, is_read):
+    def worker(me):
+        sql = me.shared.db.execute
+        number = 100 + sql("SELECT count(*) FROM tickets").value
+        sql("INSERT INTO tickets (number, author) VALUES (?, ?)", (number, me.name))
+        row = sql(f"SELECT {values} FROM tickets WHERE number = ?", number).rows[0]
+        sql(f"INSERT INTO {table} (ticket, number, author) VALUES (?, ?, ?)", (*row, me.name))
+        sql(f"SELECT 1 FROM {table if is_read else 'tickets'} LIMIT 1")
+
+    broken = replay(worker, "A B B B B B A A A A", setup=helpdesk, check=serializable).broken
+    assert "db.tickets contains number 100 at the end, but would contain number 101" in broken
+
+
+def test_a_session_is_named_only_if_nothing_else_differs():
+    def worker(me, keys):
+        for key, value in zip(keys, me.redis.mget(keys), strict=True):
+            me.redis.set(key, int(value or 0) + 1, ex=60)
+
+    both = replay(lambda me: worker(me, ["session:a", "stock"]), "A B B B A A", check=serializable)
+    assert both.broken.startswith("stock is 1")
+    alone = replay(lambda me: worker(me, ["session:a"]), "A B B A", check=serializable)
+    assert alone.broken.startswith("session:a is 1")
