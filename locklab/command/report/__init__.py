@@ -4,6 +4,7 @@ divergence  finds the first read whose reply differs from a serial run
 races       finds the reads in a trace that missed another worker's write
 key_rows    translates a row of a cache or lock table into its key
 race_names  names a race as a lost update or as check-then-act
+stale_check finds check-then-act in which the check and the action concern different tables
 write_skew  finds two transactions that each missed the other's write
 lock_upgrades  finds a deadlock, and the gap, shared row lock or order of locks behind it
 failed_statements  finds out whether a worker caught an SQL error, and what followed
@@ -41,5 +42,7 @@ terminal    the whole report as text
 brief       the default text of a failure, which fits a screen
 ranking     orders its steps by importance
 step_summary  fits one of its steps on a line
+query_results  describes a query's result by its columns
+shortening  shortens a command, and keeps its table or its exception
 documents   the report as HTML and Markdown
 """

@@ -34,7 +34,8 @@ def summarize(step: Step, accesses: Sequence[Operation], width: int) -> str:
     reply = without_secrets(_rows(step, accesses)) or step.reply
     table = table_of(step)
     essence = shortened_command(_compacted(command, 0), 0, table) if table else ""
-    reserved = max(min(len(command), width // 2), len(essence)) + len(" -> ")
+    share = width * 3 // 5 if table else width // 2  # A query's condition outweighs its rows.
+    reserved = max(min(len(command), share), len(essence)) + len(" -> ")
     reply = reply and f" -> {clipped(reply, max(width - reserved, _MIN_REPLY_WIDTH))}"
     room = width - len(reply)
     if step.transition.command and step.transition.command.statement:
