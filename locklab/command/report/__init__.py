@@ -13,6 +13,7 @@ expired_key finds a key that expires between a worker's check and its write
 stale_cache finds a cache entry that has kept an old value
 outdated_time  finds a worker that uses an old reading of the clock
 duplicate_delivery  finds a stream entry that two workers received
+queue_commands  finds the steps in which workers only take and delete their jobs
 early_job   finds a job that runs before its data is written or committed
 snapshots   finds a row lock that came too late for MySQL's snapshot, and MariaDB's error 1020
 autocommit  finds a row lock outside a transaction

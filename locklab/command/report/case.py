@@ -92,7 +92,7 @@ class Case:
     """A failing trace, and what the earlier rules have made of it.
 
     Attributes:
-        accesses: its reads and writes, apart from those of a harmless session.
+        accesses: its reads and writes, apart from those of a harmless session or queue.
         earlier: the diagnoses so far. Each has replaced the one before, and the first is empty.
         race: the last one that `diagnosis.RACES` found, once they have all run.
     """

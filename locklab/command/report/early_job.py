@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from locklab.command.report.advice import Advice
 from locklab.command.report.case import Case, Diagnosis, last_writes, quoted
-from locklab.command.report.races import Operation
+from locklab.command.report.races import Operation, operations
 from locklab.engine.invariants.locks.work import blocking_read
 from locklab.engine.invariants.name_guesses import is_queue_name
 from locklab.engine.invariants.ownership import members_of
@@ -67,7 +67,7 @@ def _early_uses(
     A job's reads come first, and then its writes that were overwritten.
     """
     writes = [each for each in accesses if each.is_write]
-    for job in (*_handovers(writes), *_wake_ups(trace)):
+    for job in (*_handovers(trace), *_wake_ups(trace)):
         uses = [e for e in accesses if e.worker == job.taker and e.step > job.taken]
         own = [each for each in writes if each.worker == job.sender and each.target != job.queue]
         for use, write in product(sorted(uses, key=lambda each: each.is_write), own):
@@ -81,7 +81,8 @@ def _overwrites(write: Operation, earlier: Operation) -> bool:
     return is_later and write.replaces(earlier)
 
 
-def _handovers(writes: list[Operation]) -> Iterator[Handover]:
+def _handovers(trace: Trace) -> Iterator[Handover]:
+    writes = [each for each in operations(trace) if each.is_write]
     for push, pop in combinations(writes, 2):
         if push.worker != pop.worker and push.target == pop.target and _takes(pop, push):
             yield Handover(push.target, push.worker, push.step, pop.worker, pop.step)

@@ -277,7 +277,7 @@ def parameters_of(command: Command) -> Sequence[Any]:
 
 def row_key(command: Command) -> RowKey | None:
     """Return the key that an SQL statement uses in a table of cache entries or locks."""
-    return command.statement and key_of_row(command.statement, parameters_of(command))
+    return key_of_row(command.statement, parameters_of(command)) if command.statement else None
 
 
 def selected_values(command: Command) -> Row:
