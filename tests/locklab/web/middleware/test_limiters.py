@@ -19,7 +19,8 @@ class RedisCache:
         return int(self.redis.get(key) or 0)
 
     def add(self, key, value):
-        return self.redis.set(key, value, nx=True, ex=60)
+        script = "return redis.call('set', KEYS[1], ARGV[1], 'NX', 'EX', 60)"
+        return self.redis.eval(script, 1, key, value)
 
     def put(self, key, value):
         self.redis.set(key, value, ex=60)
