@@ -45,4 +45,5 @@ def trace_to(program: Program, origin: Origin) -> Trace | None:
 def with_traces(result: Exploration, traced: Iterable[Doubt]) -> Exploration:
     """Replace each doubt with the traced one of its kind, whose message describes that trace."""
     by_kind = {doubt.kind: doubt for doubt in traced}
-    return replace(result, found_doubts=tuple(by_kind.get(e.kind, e) for e in result.found_doubts))
+    doubts = (by_kind.get(e.kind, e).followed_by(e.further) for e in result.found_doubts)
+    return replace(result, found_doubts=tuple(doubts))

@@ -29,6 +29,7 @@ from locklab.engine.invariants.serial.serializability import SerialExecutions, S
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.causes import request_target
 from locklab.engine.model.commands import Ended
+from locklab.engine.model.doubts import ignored_by, with_further
 from locklab.engine.model.events import Event
 from locklab.engine.model.external import Occasion, external_programs
 from locklab.engine.model.formatting import apply_display_names, shortened
@@ -48,7 +49,8 @@ def record_repeated_work(program: Program, space: StateSpace) -> None:
     pairs = list(_same_occasions(program)) if program.checks.only_compare_outcomes else []
     if not pairs:
         return
-    serial = SerialExecutions(space, may_idle=False, ignored=program.checks.ignored)
+    ignored = program.checks.ignored + ignored_by(with_further(space.findings.final.doubts))
+    serial = SerialExecutions(space, may_idle=False, ignored=ignored)
     for occasion, earlier, later in pairs:
         first = serial.try_alone(earlier, serial.start)
         second = first and serial.try_alone(later, first.store_state)

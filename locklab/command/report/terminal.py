@@ -101,6 +101,9 @@ def as_text(report: Report, style: Style, all_steps: bool = False) -> str:
         steps = [style.labelled("The schedule:"), *step_lines(doubtful, style, all_steps)]
         replay = [style.labelled("Replay it:"), doubtful.trace.call]
         sections = [title, steps, lead, facts, notes, replay]
+    if report.next_command:
+        caption = style.labelled("If that is all harmless, run:")
+        sections.insert(sections.index(lead) + 1, [caption, report.next_command])
     if failure := report.failure:
         cause = [style.labelled(style.fill(line)) for line in failure.summary]
         steps = list(step_lines(failure.excerpt, style, all_steps))

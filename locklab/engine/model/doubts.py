@@ -30,6 +30,32 @@ def most_specific_first(doubts: Iterable[Doubt]) -> list[Doubt]:
     return sorted(with_trace_first, key=lambda e: [e.rank not in ranks for ranks in _READING_ORDER])
 
 
+def with_further(doubts: Sequence[Doubt]) -> list[Doubt]:
+    """Append the doubts that would appear once these are dismissed."""
+    known = {each.kind for each in doubts}
+    further = {each.kind: each for doubt in doubts for each in doubt.further}
+    return [*doubts, *(each for kind, each in further.items() if kind not in known)]
+
+
+def ignored_by(doubts: Iterable[Doubt]) -> tuple[str, ...]:
+    """Return the patterns that these doubts suggest ignoring."""
+    values = (each.retry_with.get("ignore") for each in doubts)
+    return tuple(dict.fromkeys(p for each in values if isinstance(each, tuple) for p in each))
+
+
+def dismissals(doubts: Iterable[Doubt]) -> dict[str, str | int | tuple[str, ...]]:
+    """Return the options that dismiss all of these doubts, or none if one has no such option."""
+    options: dict[str, str | int | tuple[str, ...]] = {}
+    for doubt in doubts:
+        if not doubt.dismissal:
+            return {}
+        for name, value in doubt.dismissal.items():
+            if isinstance(value, tuple) and isinstance(known := options.get(name), tuple):
+                value = tuple(dict.fromkeys(known + value))
+            options[name] = value
+    return options
+
+
 def is_about_the_code(doubt: Doubt) -> bool:
     """Whether the search saw the code go wrong, which matters more than that it was cut short."""
     return doubt.rank in (Rank.MISTAKE, Rank.SYMPTOM)

@@ -143,7 +143,10 @@ def shared_middleware(case: Case) -> Case | None:
             # A loser's flash message may excuse it, but only a search with the option reads that.
             details["rest"] = _UNDECIDED_REST if rest.verdict is UNDECIDED else ""
             retry = {"private_middleware": True}
-            return case.with_finding(Doubt(Reason.SHARED_MIDDLEWARE, details, retry_with=retry))
+            doubt = Doubt(Reason.SHARED_MIDDLEWARE, details, retry_with=retry)
+            if isinstance(rest.finding, Doubt) and "ignore" in rest.finding.retry_with:
+                doubt = doubt.followed_by([rest.finding])
+            return case.with_finding(doubt)
     # The application's data is wrong too, and the report should begin with that.
     return case.with_finding(rest.finding) if rest.verdict is case.verdict is VIOLATED else None
 

@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+from pathlib import Path
 
 import pytest
 
@@ -155,3 +156,36 @@ def test_assert_holds_accepts_a_risk(job, as_text, arguments, accept):
         assert_holds(worker, pauses=0, **arguments)
     result = assert_holds(worker, pauses=0, accept=accept, **arguments)
     assert list(map(str, result.accepted)) == [RISK]
+
+
+def test_the_first_report_prints_a_command_that_passes(job, capsys):
+    job(f"$redis->rPush('audit_log', 'begin'); {REMIND} $redis->rPush('audit_log', 'end');")
+    assert main(["explore", "php worker.php", "--pauses=0"]) == 2
+    command = capsys.readouterr().out.partition("harmless, run:\n")[2].splitlines()[0]
+    options = shlex.split(command)[-4:]
+    assert options == ["--ignore", "audit_log", "--accept", RISK]
+    assert main(["explore", "php worker.php", "--pauses=0", *options]) == 0
+    assert "harmless, run:" not in capsys.readouterr().out
+
+
+SHOP = """CREATE TABLE carts (id INT AUTO_INCREMENT PRIMARY KEY, note TEXT);
+CREATE TABLE products (id INT PRIMARY KEY, stock INT); INSERT INTO products VALUES (1, 1);"""
+BUY = (
+    CHARGE.partition("$post")[0]
+    + """
+if ($db->query('SELECT stock FROM products')->fetchColumn() < 1) exit(1);
+$db->exec("INSERT INTO carts (note) VALUES ('it''s new')");
+%s
+if (!$db->exec('UPDATE products SET stock = stock - 1 WHERE stock > 0')) exit(1);
+%s"""
+)
+THANK = r'echo "To: a@example.org\nSubject: Order " . $db->lastInsertId() . "\n\nThanks\n";'
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize("before, after, code", [("", THANK, 0), (THANK, "", 1)], ids=["ok", "bug"])
+def test_accepting_a_refused_workers_row_does_not_accept_its_email(job, check, before, after, code):
+    job(BUY % (before, after))
+    Path("shop.sql").write_text(SHOP)
+    assert check("--sql=shop.sql", "--dialect=mariadb", "--accept=leftover:carts")[0] == code

@@ -14,6 +14,8 @@ late_arrivals    keeps a worker from being moved to before a deadline that it st
 time_order       finds stored times that have swapped places, so that a later run skips work
 timeouts         recognizes a worker that has been timed out, which may be intended
 leftovers        finds what a refused worker leaves behind, which the user must judge
+left_rows        finds the rows among those, and tests that they do not block a retry
+row_copies       copies such rows into the initial data, for that test
 uncompared       lists the stored data that a pass could not see
 agreement        records which tables and keys agree with a serial execution, for the report
 net_changes      tracks what each worker has changed, for the serializability check

@@ -9,8 +9,9 @@ That is right for a rate limit, but uses up a quota. Only the user can tell whic
 verdict is "undecided". A user who accepts or ignores the key gets a pass, and one who forbids it as
 a leftover gets a failure. A forbidden pattern that matches nothing written gets a warning.
 
-Known gap: nothing is reported about a row, or about a value that another worker has deleted or
-replaced by the end.
+The rows that a refused worker has inserted are leftovers too, if `left_rows` finds them harmless.
+
+Known gap: nothing is reported about a value that another worker has deleted or replaced by the end.
 """
 
 import glob
@@ -57,12 +58,24 @@ def find_leftovers(
         cause = stopped[change.worker]
         action = _action(serial, store_state, history, change, record, cause)
         if action and not serial.shared(CacheEntries).is_fresh_shared_entry(name, store_state):
-            alone = serial.run_alone(change.worker, serial.start)
-            actor = "request" if alone and answer_in(alone.ended) else "worker"
+            actor = _actor(serial, change.worker)
             pattern = narrow_pattern(serial, record)
             is_throttle = name in throttle_keys(overlay(contents))
             role = f" ({extension(Conventions).throttle_label})" if is_throttle else ""
             yield change.worker, record, Leftover(cause, action, pattern, actor, role)
+
+
+def rows_left(serial: SerialExecutions) -> Iterator[tuple[str, Record, Leftover]]:
+    """Like `find_leftovers`, for the rows that this view leaves out of the comparison."""
+    left = serial.options.left_rows
+    for worker, row in sorted(left.rows if left else (), key=lambda each: each[1].location):
+        actor = _actor(serial, worker)
+        yield worker, row, Leftover(Cause.REFUSED, Action.INSERTED, pattern_for(row), actor)
+
+
+def _actor(serial: SerialExecutions, worker: str) -> str:
+    alone = serial.run_alone(worker, serial.start)
+    return "request" if alone and answer_in(alone.ended) else "worker"
 
 
 def expiring_claims(

@@ -9,6 +9,7 @@ import functools
 from collections.abc import Callable, Collection, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from locklab.engine.invariants.serial.comparison.records import Record
 from locklab.engine.invariants.serial.late_arrivals import LateArrivals
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.verdict import Doubt
@@ -19,6 +20,16 @@ if TYPE_CHECKING:
 type CompareIgnored = Callable[
     [SerialExecutions, int, Mapping[str, Ended], SerialResult, Collection[str]], Doubt | None
 ]
+
+
+class LeftRows(NamedTuple):
+    """New rows of one store state, each with the refused worker that inserted it.
+
+    A pattern could not exclude them, because a serial run may give the same ID to the winner's row.
+    """
+
+    store_state: int
+    rows: frozenset[tuple[str, Record]]
 
 
 class Options(NamedTuple):
@@ -32,6 +43,7 @@ class Options(NamedTuple):
         compare_ignored: compares some of the `ignored` data in another way. It gets a final store
             state, the workers' endings, a serial result that matches otherwise, and the workers
             that came too late, and returns any objection.
+        left_rows: the rows that are compared as if they were absent; see `left_rows`.
         refused: the workers that a lock turned away. Only `correct_lock` sets this and the rest.
         private: the patterns among `ignored` for data that only a refused worker uses.
         unjudged: the workers whose result may differ, because the user accepts that risk.
@@ -44,6 +56,7 @@ class Options(NamedTuple):
     may_stall: bool = False
     any_job_order: bool = False
     compare_ignored: CompareIgnored | None = None
+    left_rows: LeftRows | None = None
     refused: frozenset[str] = frozenset()
     private: tuple[str, ...] = ()
     unjudged: frozenset[str] = frozenset()

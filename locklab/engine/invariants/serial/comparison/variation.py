@@ -44,15 +44,21 @@ def _advance_cell(name: str, key: Key, column: str, offset: int, dialect: Dialec
     cells = cells_of(key)
     table = name.removesuffix(f" {row.key}").partition(".")[2]
     value = offset + (int(cells[column]) if cells[column].isdecimal() else 0)
-    mark = "`" if dialect.name == "mysql" else '"'
 
     def equals(column: str, text: str) -> str:
-        escaped = text.replace("\\", "\\\\") if dialect.backslash_escapes else text
-        return _quoted(column, mark) + " = " + _quoted(escaped, "'")
+        return f"{quoted_name(column, dialect)} = {quoted_text(text, dialect)}"
 
     where = " AND ".join(equals(each, cells[each]) for each in key.named_by) or "1 = 1"
-    sql = f"UPDATE {_quoted(table, mark)} SET {equals(column, str(value))} WHERE {where}"
+    sql = f"UPDATE {quoted_name(table, dialect)} SET {equals(column, str(value))} WHERE {where}"
     return SqlText.of(parse(sql, dialect))
+
+
+def quoted_name(name: str, dialect: Dialect) -> str:
+    return _quoted(name, "`" if dialect.name == "mysql" else '"')
+
+
+def quoted_text(text: str, dialect: Dialect) -> str:
+    return _quoted(text.replace("\\", "\\\\") if dialect.backslash_escapes else text, "'")
 
 
 def _quoted(text: str, mark: str) -> str:

@@ -4,14 +4,14 @@ This is a monitor because workers that end in the same way share a node of the r
 replies they received.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from functools import reduce
 from typing import NamedTuple
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
 from locklab.engine.invariants.ownership import Location, delivered_replies
 from locklab.engine.invariants.serial.late_arrivals import LateArrivals
-from locklab.engine.invariants.serial.net_changes import Change, track_changes
+from locklab.engine.invariants.serial.net_changes import Change, changed_locations, track_changes
 from locklab.engine.invariants.serial.outcome.conflicts import Request, failure_in, is_refusal
 from locklab.engine.invariants.serial.outcome.unreadable import Unreadable
 from locklab.engine.model.causes import request_target
@@ -55,6 +55,8 @@ class History(NamedTuple):
         requests: the sender and target of each request to a stub, and `started` at that time.
         late: the workers that started after a pause, or None if that restricts no serial run.
         has_fault: whether any fault was injected, into a worker or a server.
+        unattributed: the rows that appeared in a step that also unblocked a write to their table.
+            `changes` has them under the worker that took the step, which may not be the writer.
     """
 
     changes: frozenset[Change] = frozenset()
@@ -66,6 +68,7 @@ class History(NamedTuple):
     emails: tuple[Email, ...] = ()
     has_fault: bool = False
     unreadable: Unreadable = Unreadable()
+    unattributed: frozenset[Location] = frozenset()
 
     def conflicts_of(self, worker: str) -> Conflicts:
         return dict(self.conflicts).get(worker, Conflicts())
@@ -111,7 +114,15 @@ def track_history(history: History, transition: Transition) -> History:
         tuple(sorted((*history.emails, *emails), key=repr)) if emails else history.emails,
         history.has_fault or move.is_fault,
         history.unreadable.after(transition),
+        history.unattributed.union(_unattributed_rows(transition)),
     )
+
+
+def _unattributed_rows(transition: Transition) -> Iterator[Location]:
+    for command in (turn.unblocked.command for turn in transition.turns if turn.unblocked):
+        for table in command.statement and command.statement.access.tables_written or ():
+            target = f"{command.store}.{table}".lower()
+            yield from (each for each in changed_locations(transition) if is_within(each, target))
 
 
 def conflicts_in(worker: str, steps: Iterable[Transition]) -> Conflicts:

@@ -1,0 +1,158 @@
+"""The rows that a refused worker has inserted are leftovers, but its other deeds still fail."""
+
+import pytest
+
+from locklab import explore, serializable, serializable_outcome
+from locklab.engine.model.doubts import dismissals
+from locklab.engine.model.verdict import Reason
+from locklab.engine.report import HOLDS, UNDECIDED, VIOLATED
+from locklab.stores import sqlite
+
+SCHEMA = """
+    CREATE TABLE products (id INTEGER PRIMARY KEY, stock INTEGER);
+    CREATE TABLE wallets (owner TEXT PRIMARY KEY, balance INTEGER);
+    CREATE TABLE carts (id INTEGER PRIMARY KEY, owner TEXT);
+    CREATE TABLE baskets (id INTEGER PRIMARY KEY, cart_id INTEGER REFERENCES carts);
+    CREATE TABLE lines (id INTEGER PRIMARY KEY, cart_id INTEGER);
+    INSERT INTO products VALUES (1, 1);
+    INSERT INTO wallets VALUES ('A', 10), ('B', 10);
+"""
+ANY_ROW = ["leftover:*"]
+
+
+def check(worker, invariant=serializable_outcome, **options):
+    def setup(lab):
+        lab.shared.db = sqlite(*SCHEMA.strip().splitlines())
+
+    return explore(worker, setup=setup, check=invariant, pauses=0, first=True, **options)
+
+
+def value(me, query, *parameters):
+    row = me.shared.db.execute(query, *parameters).fetchone()
+    return row and row[0]
+
+
+def new_cart(me, owner=None):
+    return value(me, "INSERT INTO carts (owner) VALUES (?) RETURNING id", owner or me.name)
+
+
+def own_cart(me):
+    return value(me, "SELECT id FROM carts WHERE owner = ?", me.name) or new_cart(me)
+
+
+def buyer(prepare=own_cart, guard="stock > 0"):
+    def buy(me):
+        if value(me, "SELECT stock FROM products") < 1:
+            return "sold out"
+        if not (cart := prepare(me)):
+            return "not again"
+        if not me.shared.db.execute(
+            f"UPDATE products SET stock = stock - 1 WHERE {guard}"
+        ).rowcount:
+            return "sold out"
+        me.shared.db.execute("INSERT INTO lines (cart_id) VALUES (?)", cart)
+        return f"added to cart {cart}"
+
+    return buy
+
+
+def cart_with_child(me):
+    me.shared.db.execute("INSERT INTO baskets (cart_id) VALUES (?)", cart := new_cart(me))
+    return cart
+
+
+@pytest.mark.parametrize(
+    "prepare, tables",
+    [(own_cart, ["carts"]), (new_cart, ["carts"]), (cart_with_child, ["baskets", "carts"])],
+)
+def test_a_losers_rows_are_undecided_until_they_are_accepted(prepare, tables):
+    risks = tuple(f"leftover:{each}" for each in tables)
+    result = check(buyer(prepare))
+    assert (result.verdict, dismissals(result.doubts)) == (UNDECIDED, {"accept": risks})
+    assert "a refused worker has already inserted a row into" in str(result)
+    assert check(buyer(prepare), accept=risks).verdict == HOLDS
+
+
+def test_a_forbidden_row_fails():
+    result = check(buyer(), serializable_outcome.forbidding_leftover("carts"))
+    assert "was refused, but has inserted a row into carts" in result.counterexample.reason
+
+
+def debited(me):
+    me.shared.db.execute("UPDATE wallets SET balance = balance - 5 WHERE owner = ?", me.name)
+    return own_cart(me)
+
+
+def deleted(me):
+    me.shared.db.execute("DELETE FROM wallets WHERE owner = ?", me.name)
+    return own_cart(me)
+
+
+def charged(me):
+    me.event("effect", key=f"charge {me.name}")
+    return own_cart(me)
+
+
+def queued(me):
+    me.redis.rpush("queue", f"thank {me.name}")
+    return own_cart(me)
+
+
+def marker_blocks_the_retry(me):
+    return not value(me, "SELECT id FROM carts WHERE owner = ?", me.name) and new_cart(me)
+
+
+def marker_blocks_the_other(me):
+    return not value(me, "SELECT id FROM carts WHERE owner <> ?", me.name) and own_cart(me)
+
+
+def marker_costs_the_bonus(me):
+    cart = value(me, "SELECT id FROM carts WHERE owner = ?", me.name)
+    return -cart if cart else new_cart(me)
+
+
+def oversold(me):
+    return buyer(guard="1 = 1")(me)
+
+
+def duplicate_in_silence(me):
+    if not value(me, "SELECT id FROM carts"):
+        new_cart(me, "all")
+
+
+def duplicate_with_an_id(me):
+    return f"cart {value(me, 'SELECT id FROM carts') or new_cart(me, 'all')}"
+
+
+def line_in_the_latest_cart(me):
+    def prepare(me):
+        own_cart(me)
+        return value(me, "SELECT max(id) FROM carts")
+
+    return buyer(prepare)(me)
+
+
+PREPARATIONS = debited, deleted, charged, queued
+MARKERS = marker_blocks_the_retry, marker_blocks_the_other, marker_costs_the_bonus
+RACES = oversold, duplicate_in_silence, duplicate_with_an_id, line_in_the_latest_cart
+
+
+@pytest.mark.parametrize("invariant", [serializable_outcome, serializable], ids=["outcome", "data"])
+@pytest.mark.parametrize("bug", [*PREPARATIONS, *MARKERS, *RACES])
+def test_accepting_hides_no_bug(bug, invariant):
+    worker = bug if bug in RACES else buyer(bug)
+    assert check(worker, invariant, accept=ANY_ROW).verdict == VIOLATED
+
+
+def test_one_report_has_the_options_for_a_log_and_for_the_rows_behind_it():
+    def logged(me):
+        me.redis.rpush("audit_log", f"{me.name} begins")
+        result = buyer()(me)
+        me.redis.rpush("audit_log", f"{me.name} ends")
+        return result
+
+    result = check(logged)
+    assert [each.reason for each in result.doubts] == [Reason.BOOKKEEPING_DIFFERS, Reason.LEFTOVER]
+    assert dismissals(result.doubts) == {"ignore": ("audit_log",), "accept": ("leftover:carts",)}
+    invariant = serializable_outcome.ignoring("audit_log")
+    assert check(logged, invariant, accept="leftover:carts").verdict == HOLDS
