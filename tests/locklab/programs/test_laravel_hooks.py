@@ -186,6 +186,11 @@ def test_a_notification_still_writes_its_row(shop):
     assert 'the email "Sold Out"' in report and "insert into `notifications`" in report, report
 
 
+def test_a_page_renders_without_built_assets(shop):
+    define(shop, r"""echo Illuminate\Support\Facades\Blade::render("@vite('app.js')");""")
+    assert "/build/app.js" in run_in_sandbox("php artisan work")[-1]
+
+
 @pytest.mark.repeat
 def test_a_setup_can_clear_the_caches_and_then_use_its_smtp_transport(shop):
     define(shop, f"Cache::increment('sold'); {SEND}; Mail::getSymfonyTransport()->stop();")
