@@ -89,3 +89,7 @@ def test_a_query_that_fails_one_at_a_time(check, advice):
     found = diagnose(replay(send, "B B A A", setup=shop, check=check))
     assert found.advice is advice
     assert "one at a time (B, then A)" in found.explanation
+
+
+def test_an_unexplained_overlap_is_not_called_serial():
+    assert not diagnose(replay(finish, "A B " * 4, setup=shop, check=TWICE)).anomaly
