@@ -117,6 +117,9 @@ class LivewireResponse(Response):
         quote = " ".join(_strings(update.errors)) or seen.get("text") or response.body
         return replace(response, is_translated=True, extract=extract_of(quote) if seen else "")
 
+    def __repr__(self) -> str:
+        return super().__repr__() if self.status_name.isdigit() else self.quoted()
+
     @property
     def status_name(self) -> str:
         names = {_REDIRECT: "a redirect", _INVALID: "a validation error"}

@@ -101,6 +101,11 @@ def test_a_reply_is_quoted_by_what_the_user_gets(response, description, is_refus
     assert (response.describe(), response.is_refusal) == (f"got {description}", is_refusal)
 
 
+def test_a_trace_does_not_call_a_translated_status_http():
+    assert repr(reply(redirect="/thanks")) == "a redirect to /thanks"
+    assert repr(reply()) == "HTTP 200"
+
+
 def test_events_are_compared_but_snapshots_are_not():
     assert reply(html="Hi", checksum="a") == reply(html="Hi", checksum="b")
     sold, busy = (reply(html="Hi", dispatches=[{"name": name}]) for name in ("sold", "busy"))
