@@ -69,8 +69,8 @@ class InsertedRows:
             return False
         for worker in sorted(serial.worker_names):
             usual = serial.try_alone(worker, serial.start)
-            retry = serial.try_arriving(worker, start, 0)
-            if not (usual and retry and self._is_alike(retry, usual)):
+            retry = serial.try_arriving(worker, start.store_state, 0)
+            if not (usual and retry and self._is_alike(retry, usual, start.copies)):
                 return False
         return True
 
@@ -139,8 +139,8 @@ class InsertedRows:
                         return True
         return False
 
-    def _is_alike(self, retry: SoloRun, usual: SoloRun) -> bool:
-        """Compare two runs, of which the first began with the rows."""
+    def _is_alike(self, retry: SoloRun, usual: SoloRun, copies: Mapping[Record, Record]) -> bool:
+        """Compare two runs, of which the first began with the copies of the rows."""
         if (_shape(retry.ended), _outputs_of([retry])) != (
             _shape(usual.ended),
             _outputs_of([usual]),
@@ -153,7 +153,7 @@ class InsertedRows:
         actual, expected = (advance(each, now_ms).store_state for each in states[:2])
         outputs = serial.origin.outputs_of(retry), serial.origin.outputs_of(usual)
         for unused in _subsets({each: each.table for each in self._inserters}):
-            rows = LeftRows(actual, frozenset((self._inserters[each], each) for each in unused))
+            rows = LeftRows(actual, frozenset((self._inserters[e], copies[e]) for e in unused))
             view = serial.under(Options(serial.options.ignored, left_rows=rows))
             if not view.comparison.differences(actual, expected, (), outputs):
                 return True
