@@ -22,6 +22,7 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.name_guesses import throttle_keys
 from locklab.engine.invariants.serial.comparison.differences import SERIALLY
+from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.records import records_of
 from locklab.engine.invariants.serial.outcome.history import Conflicts, History, is_within
 from locklab.engine.invariants.serial.rules import Case
@@ -145,6 +146,14 @@ def compared_without(case: Case, limiters: Sequence[Limiter]) -> Case:
     options = case.serial.options
     lenient = options._replace(ignored=options.ignored + scope.patterns)
     return case._replace(memory=history).compared(lenient)
+
+
+def record_excused(serial: SerialExecutions, store_state: int, limiters: Sequence[Limiter]) -> None:
+    """Keep the report from saying that their keys, or their table, agree with a serial run."""
+    contents = serial.contents(store_state)
+    for name in contents.keys() & chain(*(each.names for each in limiters)):
+        records = records_of(name, contents[name], omit=())
+        serial.space.findings.final.excused.update(map(pattern_for, records))
 
 
 def _without_conflicts(history: History, names: frozenset[str]) -> History:

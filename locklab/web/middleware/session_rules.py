@@ -109,6 +109,7 @@ def own_limiter(case: Case) -> Case | None:
     if rest.verdict is VIOLATED and case.verdict is UNDECIDED:
         return None
     serial.space.findings.add_conditions(each.condition for each in found)
+    limiters.record_excused(serial, case.store_state, found)
     record_left_out(serial, case.store_state, (n for e in found if not e.table for n in e.names))
     return rest._replace(first=first, applied=case.applied)  # for the next rules
 
