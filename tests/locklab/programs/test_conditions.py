@@ -189,3 +189,73 @@ def test_accepting_a_refused_workers_row_does_not_accept_its_email(job, check, b
     job(BUY % (before, after))
     Path("shop.sql").write_text(SHOP)
     assert check("--sql=shop.sql", "--dialect=mariadb", "--accept=leftover:carts")[0] == code
+
+
+def follow_the_report(capsys, *words):
+    """Return the options of the printed command, which must pass, and the data that agrees."""
+    command = ["explore", *words, "--pauses=0"]
+    code, report = main(command), capsys.readouterr().out
+    assert code == 2, report
+    printed = shlex.split(report.partition("harmless, run:\n")[2].splitlines()[0])
+    options = printed[min(printed.index(e) for e in ("--accept", "--ignore") if e in printed) :]
+    assert main([*command, *options]) == 0, report + capsys.readouterr().out
+    return sorted(options[1::2]), report.partition("Data that agrees: ")[2].partition(" (")[0]
+
+
+DATABASE = "--sql=shop.sql", "--dialect=mariadb"
+HIT = """
+$redis->set('tries:timer', 60, ['nx', 'ex' => 60]);
+$redis->setex('tries', 60, $redis->get('tries') + 1);"""
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("mariadb")
+def test_neither_a_limiter_nor_a_table_with_a_leftover_is_said_to_agree(job, capsys):
+    job(BUY % (HIT, ""))
+    Path("shop.sql").write_text(SHOP)
+    options, agreeing = follow_the_report(capsys, "php worker.php", *DATABASE)
+    assert (options, agreeing) == (["burst:tries", "leftover:carts"], "products")
+
+
+ADD = """
+$db->exec("INSERT INTO carts (note) VALUES ('new')");
+if (!$redis->set('lock', 1, ['nx', 'ex' => 60])) { http_response_code(409); exit; }
+$db->exec('UPDATE products SET stock = stock - 1');
+$redis->del('lock');"""
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("mariadb", "virtual-time")
+def test_one_command_covers_a_double_click_and_a_row(job, capsys):
+    job(CHARGE.partition("$post")[0] + ADD)
+    Path("shop.sql").write_text(SHOP)
+    options, _ = follow_the_report(capsys, "POST /add Cookie:user=1", "--app=worker.php", *DATABASE)
+    assert options == ["leftover:carts", "repeat:/add"]
+
+
+UUID_SHOP = """CREATE TABLE carts (id CHAR(36) PRIMARY KEY, owner TEXT);
+CREATE TABLE items (id CHAR(36) PRIMARY KEY, cart_id CHAR(36) REFERENCES carts (id));
+CREATE TABLE products (id INT PRIMARY KEY, stock INT); INSERT INTO products VALUES (1, 1);"""
+BUY_WITH_UUIDS = """
+$uuid = fn () => vsprintf('%s%s-%s-%s-%s-%s%s%s', str_split(
+    sprintf('%012x', microtime(true) * 1000) . bin2hex(random_bytes(10)), 4));
+if ($db->query('SELECT stock FROM products')->fetchColumn() < 1) exit(1);
+$cart = $db->query("SELECT id FROM carts WHERE owner = '$name'")->fetchColumn();
+REUSE
+if (!$cart) $db->prepare('INSERT INTO carts VALUES (?, ?)')->execute([$cart = $uuid(), $name]);
+if (!$db->exec('UPDATE products SET stock = stock - 1 WHERE stock > 0')) exit(1);
+$db->prepare('INSERT INTO items VALUES (?, ?)')->execute([$uuid(), $cart]);"""
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("mariadb", "virtual-time")
+@pytest.mark.parametrize(
+    "reuse, code",
+    [("", 0), ("$cart = null;", 0), ("if ($cart) exit(1);", 1)],
+    ids=["adopted", "left alone", "marker"],
+)
+def test_a_refused_workers_row_may_have_a_uuid(job, check, reuse, code):
+    job(CHARGE.partition("$post")[0] + BUY_WITH_UUIDS.replace("REUSE", reuse))
+    Path("shop.sql").write_text(UUID_SHOP)
+    actual, report = check(*DATABASE, "--accept=leftover:carts")
+    assert actual == code, report

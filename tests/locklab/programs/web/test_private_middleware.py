@@ -146,6 +146,33 @@ def test_a_refusal_passes_although_it_overwrites_the_flash_message(laravel):
     assert report.startswith(THROTTLE) and "which flash message stays" in report, report
 
 
+LOG_IN = "session()->migrate(true); session(['user' => %s]); return redirect('/account');"
+
+
+def test_a_login_may_replace_the_winners_session(laravel):
+    laravel(f"if (!locked(add(...))) return back()->withErrors('Please wait.'); {LOG_IN % 1}")
+    report = check()
+    assert report.startswith(PASSED), report
+
+
+def test_the_session_that_a_login_starts_is_compared(laravel):
+    laravel("Redis::incr('users');" + LOG_IN % "Redis::get('users')")
+    report = check()
+    assert report.startswith("FAILED"), report
+
+
+@pytest.mark.needs("mariadb")
+def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path):
+    laravel("return locked(add(...));", store="database")
+    (tmp_path / "config").mkdir()
+    (tmp_path / "config/session.php").write_text("<?php return ['lottery' => [1, 1]];")
+    store = "'database' => ['driver' => 'database', 'table' => 'cache', 'lock_lottery' => [1, 1]]"
+    (tmp_path / "config/cache.php").write_text(f"<?php return ['stores' => [{store}]];")
+    report = check(*DATABASE, "--dry-run", "--trace", before="")
+    assert "insert into `sessions`" in report and "insert into `cache_locks`" in report, report
+    assert "delete from `sessions`" not in report and "where `expiration`" not in report, report
+
+
 def test_a_flash_message_that_may_claim_success_needs_an_option(laravel):
     laravel(LOCKED)
     doubt = check(before=DOUBLE_CLICK)

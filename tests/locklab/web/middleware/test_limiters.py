@@ -3,6 +3,7 @@
 import pytest
 
 from locklab import explore, serializable_outcome
+from locklab.engine.model.doubts import dismissals
 from locklab.engine.model.verdict import Reason
 from locklab.engine.report import HOLDS, VIOLATED
 from locklab.stores import sqlite
@@ -53,14 +54,16 @@ def check(request):
     def setup(lab):
         lab.redis.set("stock", 1)
         lab.shared.db = sqlite(
-            "CREATE TABLE cache (key TEXT PRIMARY KEY, value TEXT, expiration INT)"
+            "CREATE TABLE cache (key TEXT PRIMARY KEY, value TEXT, expiration INT)",
+            "CREATE TABLE carts (id INTEGER PRIMARY KEY, owner TEXT)",
         )
 
-    def run(route, accept=ACCEPT):
+    def run(route, accept=ACCEPT, ignore=()):
         def worker(me):
             return route(me, request.param(me))
 
-        return explore(worker, setup=setup, check=serializable_outcome, pauses=0, accept=accept)
+        invariant = serializable_outcome.ignoring(*ignore) if ignore else serializable_outcome
+        return explore(worker, setup=setup, check=invariant, pauses=0, accept=accept)
 
     return run
 
@@ -102,6 +105,20 @@ def test_another_count_passes_with_the_printed_option(check, route):
     doubt = check(route, accept=()).leading_doubt
     assert doubt.reason is Reason.BURST_EXCEEDS_LIMIT and doubt.retry_with == {"accept": ACCEPT}
     assert check(route).verdict == HOLDS
+
+
+def sell_into_a_cart(me, cache):
+    if me.redis.get("stock") != "1":
+        return Response(409)
+    me.shared.db.execute("INSERT INTO carts (owner) VALUES (?)", me.name)
+    return sell(me, cache)
+
+
+def test_one_report_has_the_options_for_a_count_and_for_a_row(check):
+    route = limited(10, sell_into_a_cart)
+    options = dismissals(check(route, accept=()).doubts)
+    assert sorted(options["accept"]) == ["burst:tries", "leftover:carts"]
+    assert check(route, **options).verdict == HOLDS
 
 
 def oversell(me, cache):

@@ -2,17 +2,18 @@
 
 import pytest
 
-from locklab import explore, serializable, serializable_outcome
+from locklab import explore, replay, serializable, serializable_outcome
 from locklab.engine.model.doubts import dismissals
 from locklab.engine.model.verdict import Reason
 from locklab.engine.report import HOLDS, UNDECIDED, VIOLATED
-from locklab.stores import sqlite
+from locklab.stores import mariadb, sqlite
 
 SCHEMA = """
     CREATE TABLE products (id INTEGER PRIMARY KEY, stock INTEGER);
     CREATE TABLE wallets (owner TEXT PRIMARY KEY, balance INTEGER);
     CREATE TABLE carts (id INTEGER PRIMARY KEY, owner TEXT);
     CREATE TABLE baskets (id INTEGER PRIMARY KEY, cart_id INTEGER REFERENCES carts);
+    CREATE TABLE jobs (id INTEGER PRIMARY KEY, payload TEXT);
     CREATE TABLE lines (id INTEGER PRIMARY KEY, cart_id INTEGER);
     INSERT INTO products VALUES (1, 1);
     INSERT INTO wallets VALUES ('A', 10), ('B', 10);
@@ -98,6 +99,11 @@ def queued(me):
     return own_cart(me)
 
 
+def queued_in_a_table(me):
+    me.shared.db.execute("INSERT INTO jobs (payload) VALUES (?)", f"thank {me.name}")
+    return own_cart(me)
+
+
 def marker_blocks_the_retry(me):
     return not value(me, "SELECT id FROM carts WHERE owner = ?", me.name) and new_cart(me)
 
@@ -132,7 +138,57 @@ def line_in_the_latest_cart(me):
     return buyer(prepare)(me)
 
 
-PREPARATIONS = debited, deleted, charged, queued
+def extra_row(ending):
+    """Both workers do their work, and one that sees the other's also inserts a row."""
+
+    def restock(me):
+        stock = value(me, "SELECT stock FROM products")
+        if value(me, "UPDATE products SET stock = stock + 1 RETURNING stock") == stock + 1:
+            return "done"
+        new_cart(me)
+        return ending
+
+    return restock
+
+
+@pytest.mark.parametrize("ending", ["done", "done, with a gift"])
+def test_the_row_of_a_worker_that_was_not_refused_is_no_leftover(ending):
+    assert check(extra_row(ending), serializable, accept=ANY_ROW).verdict == VIOLATED
+
+
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize("inserter, passes", [("B", True), ("A", False)])
+def test_a_row_does_not_belong_to_the_refused_worker_that_unblocks_its_insert(inserter, passes):
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE products (id INT PRIMARY KEY, stock INT)",
+            "CREATE TABLE carts (id INT PRIMARY KEY)",
+            "INSERT INTO products VALUES (1, 1)",
+        )
+
+    def buy(me):
+        db = me.shared.db
+        if not value(me, "SELECT stock FROM products"):
+            return "sold out"
+        me.redis.incr("buyers")
+        is_sold = db.execute("UPDATE products SET stock = 0 WHERE stock = 1").rowcount
+        is_crowded = me.redis.get("buyers") == "2"
+        me.redis.decr("buyers")
+        if not is_sold:
+            db.execute("BEGIN")
+            db.execute("SELECT id FROM carts FOR UPDATE")
+            db.execute("COMMIT")
+        if is_crowded and me.name == inserter:
+            db.execute("INSERT INTO carts VALUES (1)")
+        return "bought" if is_sold else "sold out"
+
+    # A's INSERT waits for B's gap lock, so its row appears in the step of B's COMMIT.
+    schedule = "A B A B A B A B A B B B " + ("B B" if inserter == "B" else "A B")
+    trace = replay(buy, schedule, setup=setup, check=serializable_outcome)
+    assert (trace.broken is None) == passes, trace
+
+
+PREPARATIONS = debited, deleted, charged, queued, queued_in_a_table
 MARKERS = marker_blocks_the_retry, marker_blocks_the_other, marker_costs_the_bonus
 RACES = oversold, duplicate_in_silence, duplicate_with_an_id, line_in_the_latest_cart
 
