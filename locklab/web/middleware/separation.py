@@ -134,8 +134,9 @@ class Separation(ClientState):
 
         If a login moves a session to a new ID, that key or row is compared like any other data.
         """
-        sessions = (e for e in self.shared if e.kind is Middleware.SESSION and e.brought)
-        return tuple(replace(each, written=each.brought) for each in sessions)
+        sessions = (each for each in self.shared if each.kind is Middleware.SESSION)
+        # A row that is saved as it was does not count as written.
+        return tuple(replace(e, written=e.brought) for e in sessions if e.brought or not e.written)
 
     @property
     def session_names(self) -> frozenset[str]:
