@@ -162,6 +162,13 @@ def test_the_session_that_a_login_starts_is_compared(laravel):
 
 
 @pytest.mark.needs("mariadb")
+def test_a_session_that_is_saved_unchanged_does_not_expire_during_a_pause(laravel):
+    laravel("Redis::set('coupon', session('coupon', 'none')); return 'Saved';", store="database")
+    report = check(*DATABASE, "--deadline=7300000", "--replay=A t B B", pauses=1)
+    assert report.count("coupon XMAS") == 2, report  # B has stored it, and A is about to.
+
+
+@pytest.mark.needs("mariadb")
 def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path):
     laravel("return locked(add(...));", store="database")
     (tmp_path / "config").mkdir()
