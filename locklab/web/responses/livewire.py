@@ -5,10 +5,14 @@ Livewire answers 200 even if validation fails or the action redirects, so the re
     the reply has        its status here   what is compared
     a redirect           302               the target
     validation errors    422               response.errors, and the parts below
-    anything else        200               response.text, .events, .returned, .scripts and .download
+    anything else        200               response.text, .events, .returned, .scripts, .download
+                                           and .properties
 
 Reports call the first two "a redirect" and "a validation error", because no such status was sent.
-The snapshot is left out, since the user sees only what the component renders from it.
+
+The public properties in the snapshot are compared, because `wire:model` and Alpine show them
+without any HTML. They are no part of the message that tells a success from a refusal, since most of
+them only repeat the input. The snapshot's memo and checksum are left out.
 
 Known gap: Livewire drops an error whose key is not a property from the snapshot. Such an error is
 then only a part of the text, so it does not count as a refusal.
@@ -21,6 +25,7 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple, Self
 
 from locklab.web.responses.response import (
+    BODY,
     FIELD,
     KEY_ORDER,
     Response,
@@ -57,6 +62,10 @@ class Update(NamedTuple):
     @property
     def errors(self) -> dict[str, Any]:
         return json.loads(self.snapshot)["memo"].get("errors") or self._meta.get("errors") or {}
+
+    @property
+    def properties(self) -> Any:
+        return _unwrapped_items(json.loads(self.snapshot).get("data"))
 
     @property
     def status(self) -> int:
@@ -115,7 +124,17 @@ class LivewireResponse(Response):
         if update.redirect:
             return replace(response, is_translated=True)
         quote = " ".join(_strings(update.errors)) or seen.get("text") or response.body
-        return replace(response, is_translated=True, extract=extract_of(quote) if seen else "")
+        return replace(
+            response,
+            is_translated=True,
+            extract=extract_of(quote) if seen else "",
+            parts=response.parts + _property_parts(update.properties),
+        )
+
+    def lacks(self, usual: Response) -> set[str]:
+        """A body is not missing if the usual reply has none either, but only properties."""
+        missing = super().lacks(usual)
+        return missing - {BODY} if usual.body == self.body else missing
 
     def __repr__(self) -> str:
         return super().__repr__() if self.status_name.isdigit() else self.quoted()
@@ -152,6 +171,34 @@ class LivewireResponse(Response):
         prefix = f"{FIELD}.errors."
         names = (name for name, _ in self.parts if name.startswith(prefix))
         return [name.removeprefix(prefix) for name in names if not name.endswith(KEY_ORDER)]
+
+
+def _property_parts(properties: Any) -> tuple[tuple[str, str], ...]:
+    """Name each property like a JSON field, as in "response.properties.form.title"."""
+    if not properties:
+        return ()
+    return Response.of(200, [], json.dumps({"properties": properties}).encode()).parts
+
+
+def _unwrapped(value: Any) -> Any:
+    """Remove the `[value, meta]` tuple around an array or an object. A model has only its key.
+
+    >>> _unwrapped([{"tags": [["new"], {"s": "arr"}], "by": [None, {"key": 7, "s": "mdl"}]},
+    ...             {"s": "form"}])
+    {'tags': ['new'], 'by': 7}
+    """
+    match value:
+        case [None, {"s": _, "key": key} | {"s": _, "keys": key}]:
+            return key
+        case [contents, {"s": _}]:
+            return _unwrapped_items(contents)
+    return value
+
+
+def _unwrapped_items(contents: Any) -> Any:
+    if isinstance(contents, dict):
+        return {name: _unwrapped(item) for name, item in contents.items()}
+    return [_unwrapped(item) for item in contents] if isinstance(contents, list) else contents
 
 
 def _strings(value: Any) -> Iterator[str]:

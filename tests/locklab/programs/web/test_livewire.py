@@ -21,8 +21,8 @@ def check(text, **options):
     return assert_holds(text, app=APP, set={"XMAS": 1}, pauses=0, **options)
 
 
-def reply(errors=(), checksum="a", prefix="", **effects):
-    snapshot = json.dumps({"data": [], "memo": {"errors": errors}, "checksum": checksum})
+def reply(errors=(), checksum="a", prefix="", data=(), **effects):
+    snapshot = json.dumps({"data": data, "memo": {"errors": errors}, "checksum": checksum})
     body = json.dumps({"components": [{"snapshot": snapshot, "effects": effects}]})
     return LivewireResponse.of(200, [], (prefix + body).encode())
 
@@ -106,11 +106,32 @@ def test_a_trace_does_not_call_a_translated_status_http():
     assert repr(reply()) == "HTTP 200"
 
 
-def test_events_are_compared_but_snapshots_are_not():
+def test_events_are_compared_but_checksums_are_not():
     assert reply(html="Hi", checksum="a") == reply(html="Hi", checksum="b")
     sold, busy = (reply(html="Hi", dispatches=[{"name": name}]) for name in ("sold", "busy"))
     assert not sold.resembles(busy)
     assert sold.compared_parts()["response.events.name"] == '[0] "sold"'
+
+
+def test_properties_are_compared_but_are_no_part_of_the_message():
+    form = [{"code": "INV-1", "sizes": [["m"], {"s": "arr"}]}, {"class": "Form", "s": "form"}]
+    data = {"form": form, "rows": [None, {"keys": [7, 8], "s": "elcl"}]}
+    filled, plain = reply(html="Hi", data=data), reply(html="Hi")
+    assert plain.compared_parts() == {"response.text": '"Hi"'}
+    assert filled.compared_parts().items() >= {
+        ("response.properties.form.code", '"INV-1"'),
+        ("response.properties.form.sizes", '[0] "m"'),
+        ("response.properties.rows", "[0] 7, [1] 8"),
+    }
+    assert filled.resembles(plain)
+    assert filled.describe() == plain.describe()
+
+
+def test_a_reply_with_only_properties_is_empty_only_if_it_usually_has_more():
+    quiet = reply(data={"rate": 2})
+    assert not quiet.lacks(quiet)
+    assert quiet.lacks(reply(data={"rate": 2}, returns=[2])) == {"body"}
+    assert reply(data={"rate": None}).lacks(quiet) == {"response.properties.rate"}
 
 
 def test_only_a_validation_error_in_a_reply_lets_the_user_try_again():
