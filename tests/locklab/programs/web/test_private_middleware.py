@@ -169,6 +169,7 @@ def test_a_session_that_is_saved_unchanged_does_not_expire_during_a_pause(larave
 
 
 @pytest.mark.needs("mariadb")
+@pytest.mark.repeat
 def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path):
     laravel("return locked(add(...));", store="database")
     (tmp_path / "config").mkdir()

@@ -128,6 +128,11 @@ def oversell(me, cache):
     return Response(200)
 
 
+def count_a_visit(me, cache):
+    cache.put("visits", cache.get("visits") + 1)
+    return Response(200)
+
+
 def silent_guess(me, cache):
     if cache.get("tries") < 1:
         hit(cache)
@@ -136,8 +141,13 @@ def silent_guess(me, cache):
 
 @pytest.mark.parametrize(
     "route",
-    [limited(1, lambda me, cache: Response(422)), silent_guess, limited(10, oversell)],
-    ids=["two guesses", "the same answer", "another race"],
+    [
+        limited(1, lambda me, cache: Response(422)),
+        silent_guess,
+        limited(10, oversell),
+        limited(10, count_a_visit),
+    ],
+    ids=["two guesses", "the same answer", "another race", "another cache entry"],
 )
 def test_the_option_hides_no_race(check, route):
     assert check(route).verdict == VIOLATED

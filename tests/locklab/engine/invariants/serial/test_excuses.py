@@ -156,3 +156,22 @@ def take_the_seat(refusal, *, success=CREATED, lock="FOR UPDATE", checks_again=T
 )
 def test_a_second_check_under_a_row_lock_may_refuse_a_request(refusal, options, passes):
     assert (take_the_seat(refusal, **options).verdict == HOLDS) == passes
+
+
+@pytest.mark.needs("mariadb")
+def test_a_row_lock_does_not_excuse_a_refusal_of_work_that_was_done():
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE seats (id INT PRIMARY KEY, taken INT)", "INSERT INTO seats VALUES (1, 0)"
+        )
+
+    def worker(me):
+        db = me.shared.db
+        seen = db.execute("SELECT taken FROM seats").rows
+        db.execute("BEGIN")
+        current = db.execute("SELECT taken FROM seats WHERE id = 1 FOR UPDATE").rows
+        db.execute("UPDATE seats SET taken = taken + 1 WHERE id = 1")
+        db.execute("COMMIT")
+        return CREATED if current == seen else Response(409)
+
+    assert explore(worker, setup=setup, check=serializable_outcome, pauses=0).verdict != HOLDS

@@ -7,6 +7,7 @@ from locklab.engine.model.doubts import dismissals
 from locklab.engine.model.verdict import Reason
 from locklab.engine.report import HOLDS, UNDECIDED, VIOLATED
 from locklab.stores import mariadb, sqlite
+from locklab.web.responses.response import Response
 
 SCHEMA = """
     CREATE TABLE products (id INTEGER PRIMARY KEY, stock INTEGER);
@@ -117,6 +118,12 @@ def marker_costs_the_bonus(me):
     return -cart if cart else new_cart(me)
 
 
+def marker_costs_a_fee(me):
+    return (
+        debited(me) if value(me, "SELECT id FROM carts WHERE owner = ?", me.name) else new_cart(me)
+    )
+
+
 def oversold(me):
     return buyer(guard="1 = 1")(me)
 
@@ -138,22 +145,26 @@ def line_in_the_latest_cart(me):
     return buyer(prepare)(me)
 
 
-def extra_row(ending):
+def extra_row(usual, ending):
     """Both workers do their work, and one that sees the other's also inserts a row."""
 
     def restock(me):
         stock = value(me, "SELECT stock FROM products")
         if value(me, "UPDATE products SET stock = stock + 1 RETURNING stock") == stock + 1:
-            return "done"
+            return usual
         new_cart(me)
         return ending
 
     return restock
 
 
-@pytest.mark.parametrize("ending", ["done", "done, with a gift"])
-def test_the_row_of_a_worker_that_was_not_refused_is_no_leftover(ending):
-    assert check(extra_row(ending), serializable, accept=ANY_ROW).verdict == VIOLATED
+@pytest.mark.parametrize(
+    "endings",
+    [("done", "done"), ("done", "done, with a gift"), (Response(422), Response(422))],
+    ids=["success", "another success", "the usual answer"],
+)
+def test_the_row_of_a_worker_that_was_not_refused_is_no_leftover(endings):
+    assert check(extra_row(*endings), serializable, accept=ANY_ROW).verdict == VIOLATED
 
 
 @pytest.mark.needs("mariadb")
@@ -189,7 +200,12 @@ def test_a_row_does_not_belong_to_the_refused_worker_that_unblocks_its_insert(in
 
 
 PREPARATIONS = debited, deleted, charged, queued, queued_in_a_table
-MARKERS = marker_blocks_the_retry, marker_blocks_the_other, marker_costs_the_bonus
+MARKERS = (
+    marker_blocks_the_retry,
+    marker_blocks_the_other,
+    marker_costs_the_bonus,
+    marker_costs_a_fee,
+)
 RACES = oversold, duplicate_in_silence, duplicate_with_an_id, line_in_the_latest_cart
 
 
