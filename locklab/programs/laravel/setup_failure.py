@@ -20,11 +20,14 @@ _OTHER_DIALECT = (
     "If that SQL is for another database, name it with --dialect mariadb, --dialect mysql or "
     "--dialect postgresql."
 )
+#: The SQLSTATE for a missing table in MySQL and in PostgreSQL.
+_MISSING_TABLE = "42S02", "42P01"
+_TABLES_AT_START = (
+    "That was while it started. If it needs its tables by then, give a dump with --sql, or "
+    'your own migration command, as in --setup "env NAME=VALUE php artisan migrate --seed".'
+)
 _ADVICE = {
-    "start": (
-        "That was while it started. If it needs its tables by then, give a dump with --sql, or "
-        'your own migration command, as in --setup "env NAME=VALUE php artisan migrate --seed".'
-    ),
+    "start": "That was while it started.",
     "migration": (
         "If the migrations cannot run on an empty database, give a dump with --sql instead."
     ),
@@ -49,6 +52,8 @@ class _Exception(NamedTuple):
     def advice(self) -> str:
         if self.sql_code in _MYSQL_DIALECT_ERRORS or self.sql_state in _POSTGRESQL_DIALECT_ERRORS:
             return _OTHER_DIALECT
+        if self.phase == "start" and self.sql_state in _MISSING_TABLE:
+            return _TABLES_AT_START
         return _ADVICE.get(self.phase, "")
 
 
