@@ -22,8 +22,8 @@ _EXAMPLE = "--as A=1 --as B=2 for two users, or --as 1 for one user's double cli
 
 def project_of(options: Options) -> Path | None:
     """Return the folder of the Laravel application that receives the requests, if there is one."""
-    app = Path(options.app or defaults.FRONT_CONTROLLER).expanduser().absolute()
-    return next(filter(is_project, app.parents[:2]), None)
+    folders = Path(options.app).expanduser().absolute().parents[:2] if options.app else [Path.cwd()]
+    return next(filter(is_project, folders), None)
 
 
 def needs_defaults(options: Options) -> bool:
@@ -39,6 +39,7 @@ def with_defaults(options: Options) -> Options:
             "Without protection, a migration could reach your real database, so Lock Lab runs "
             "none on its own. Give --app, --dialect and --setup yourself."
         )
+    app = defaults.front_controller(Path.cwd())
     run = partial(output_of, allow_connect=options.allow_connect, ignore_files=options.ignore_file)
     with enforce_time_limit("The settings of the application were still being read"):
         settings = read_settings(Path.cwd(), run)
@@ -47,7 +48,7 @@ def with_defaults(options: Options) -> Options:
     migration = [] if has_tables else [defaults.migration(settings, has_setup=bool(options.setup))]
     chosen = replace(
         options,
-        app=defaults.FRONT_CONTROLLER,
+        app=app,
         dialect=options.dialect or defaults.dialect(settings, has_sql=bool(options.sql)),
         setup=(*migration, *options.setup),
     )

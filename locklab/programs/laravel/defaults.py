@@ -2,6 +2,7 @@
 
 import os
 import re
+from pathlib import Path
 
 from locklab.engine.model.errors import LabkitError
 from locklab.programs.laravel.project import Settings
@@ -9,12 +10,23 @@ from locklab.stores.mysql import installation
 from locklab.stores.mysql import server as mysql_server
 from locklab.stores.postgresql import server as postgresql_server
 
-FRONT_CONTROLLER = "public/index.php"
+#: A project for shared hosting may have no public folder.
+_FRONT_CONTROLLERS = "public/index.php", "index.php"
 _DIALECTS = {"mysql": "mysql", "mariadb": "mariadb", "pgsql": "postgresql"}
 #: With --path or --database, a command runs further migrations, and not the usual ones.
 _MIGRATES = re.compile(r"\bartisan\b.*\smigrate(:fresh|:refresh)?(?![\w:-])(?!.*--(path|database))")
 #: In production, these ask for a confirmation, which nobody can give.
 _ASKS = re.compile(r"(\bartisan\s+(?:db:seed|migrate(?::fresh|:refresh)?))(?![\w:-])(?!.*--force)")
+
+
+def front_controller(root: Path) -> str:
+    for name in _FRONT_CONTROLLERS:
+        if os.path.isfile(root / name):
+            return name
+    raise LabkitError(
+        f"This Laravel application has neither {' nor '.join(_FRONT_CONTROLLERS)}. Name its front "
+        "controller with --app, and give --dialect and --setup too."
+    )
 
 
 def require_stored_sessions(settings: Settings) -> None:

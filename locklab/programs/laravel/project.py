@@ -38,9 +38,10 @@ def is_project(folder: Path) -> bool:
     return os.path.isfile(folder / "artisan") and os.path.isfile(folder / "bootstrap/app.php")
 
 
-def server_environment(folder: Path) -> dict[str, str]:
+def server_environment(document_root: Path) -> dict[str, str]:
     """Turn off the debug page for a refusal, whose stack trace differs between schedules."""
-    return {"APP_DEBUG": os.environ.get("APP_DEBUG", "false")} if is_project(folder) else {}
+    is_laravel = is_project(document_root.parent) or is_project(document_root)
+    return {"APP_DEBUG": os.environ.get("APP_DEBUG", "false")} if is_laravel else {}
 
 
 def read_settings(

@@ -59,7 +59,7 @@ def _php_server(text: str, root: Path, front_controller: Path | None = None) -> 
         raise LabkitError(f'The application "{text}" needs PHP, but there is no "php" in PATH.')
     settings = [word for setting in _PHP_SETTINGS for word in ("-d", setting)]
     command = "php", *settings, "-S", "127.0.0.1:{PORT}", "-t", str(root)
-    environment = server_environment(root.parent)
+    environment = server_environment(root)
     if front_controller is None:
         return Application(text, command, environment, is_php=True)
     environment["LABKIT_FRONT_CONTROLLER"] = str(front_controller)

@@ -135,6 +135,17 @@ def test_the_defaults_follow_the_options_that_are_given(shop, capsys):
     assert chosen()[2] == [MIGRATE]
 
 
+def test_the_front_controller_may_be_in_the_project_folder(shop):
+    (shop / "index.php").touch()
+    assert chosen()[0] == "public/index.php"
+    shutil.rmtree(shop / "public")
+    assert chosen()[0] == "index.php"
+    assert parse_application("index.php").environment["APP_DEBUG"] == "false"
+    (shop / "index.php").unlink()
+    with pytest.raises(LabkitError, match=r"neither public/index\.php nor index\.php"):
+        chosen()
+
+
 def test_the_kind_of_database_comes_from_the_settings(shop):
     (shop / ".env").write_text("DB_CONNECTION=pgsql\n", "utf-8")
     assert chosen()[1] == "postgresql"
@@ -333,7 +344,8 @@ def test_artisan_is_forced_only_if_it_can_reach_no_real_database():
 @pytest.mark.parametrize(
     ("file", "code", "advice"),
     [
-        ("app/Providers/AppServiceProvider.php", "User::first();", "while it started"),
+        ("app/Providers/AppServiceProvider.php", "User::first();", "started. If it needs its"),
+        ("app/Providers/AppServiceProvider.php", "Zip::open();", r"while it started\.$"),
         ("database/seeders/DatabaseSeeder.php", "User::findOrFail(9);", "Correct the seeder"),
         ("database/seeders/DatabaseSeeder.php", "User::whereRaw('(')->first();", "--dialect mysql"),
     ],
