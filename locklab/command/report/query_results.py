@@ -54,5 +54,9 @@ def _column_name(expression: str) -> str:
 
 
 def _values(column: Sequence[Any]) -> str:
-    texts = ["NULL" if cell is None else resp.show(resp.encode(cell)) for cell in column]
+    """
+    >>> _values([19.99]), _values([b"red", None, 7])
+    ('19.99', '["red", NULL, 7]')
+    """
+    texts = ["NULL" if cell is None else resp.show_value(cell) for cell in column]
     return texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]"

@@ -90,16 +90,17 @@ _INCOMPLETE = object()
 
 def show(raw: bytes) -> str:
     """Format a reply on one line in the style of redis-cli: OK, (nil), 3, "text"."""
-    return _show(decode(raw), is_status=raw[:1] == b"+")
+    return show_value(decode(raw), is_status=raw[:1] == b"+")
 
 
-def _show(value: Any, *, is_status: bool = False) -> str:
+def show_value(value: Any, *, is_status: bool = False) -> str:
+    """Format a decoded reply, or one of its items."""
     if value is None:
         return "(nil)"
     if isinstance(value, ErrorReply):
         return apply_display_names(f"(error) {value}")
     if isinstance(value, list):
-        return "[" + ", ".join(map(_show, value)) + "]"
+        return "[" + ", ".join(map(show_value, value)) + "]"
     if isinstance(value, bytes):
         text = format_value(value)
         return text if is_status else f'"{text}"'
