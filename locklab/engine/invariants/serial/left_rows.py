@@ -5,16 +5,20 @@
     UPDATE products -> 0 rows    and is then refused.
 
 A serial run refuses B at its first statement, so it has no such cart. The judge therefore reviews
-the state again as if those rows were absent; see `Options.left_rows`. Every other row of the table
-is still compared, and so is whatever the worker has updated or deleted. If the state then passes,
-the rows are `leftovers`, because an orphaned order looks just like an empty cart.
+the state again as if those rows were absent; see `Options.left_rows`. All other data must match a
+serial run of all the workers, B included. If the state then passes, the rows are `leftovers`,
+because an orphaned order looks just like an empty cart.
+
+A *duplicate* is no leftover. B must insert its rows even if the other workers' rows are already in
+those tables. If it would have found A's cart instead, then its own comes from a race.
 
 A *marker*, such as "B has used this coupon", is no leftover. A retry in the final state would not
 reveal it, because the item is sold out anyway. So the rows are copied into the initial data, where
 each worker must still do exactly what it does without them. It may adopt them or leave them alone.
 
-Known gap: a marker that stops only a program outside the check looks like a leftover. Rows that
-cannot be copied, as with a generated column, remain a violation.
+Known gap: a marker that stops only a program outside the check looks like a leftover, and so does a
+debit or a message, unless its table is named like one. Rows that cannot be copied, as with a
+generated column, remain a violation.
 """
 
 from collections import Counter
@@ -22,7 +26,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import combinations
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
-from locklab.engine.invariants.name_guesses import is_queue, may_be_middleware
+from locklab.engine.invariants.name_guesses import is_money_or_message, is_queue, may_be_middleware
 from locklab.engine.invariants.serial.comparison.records import Record
 from locklab.engine.invariants.serial.net_changes import Change, without_writes_to
 from locklab.engine.invariants.serial.options import LeftRows, Options
@@ -61,7 +65,31 @@ class InsertedRows:
             if rows and self._has_no_extra_output({worker for worker, _ in rows}):
                 yield LeftRows(self._final.store_state, rows), _without(self._final.history, rows)
 
-    def are_harmless(self) -> bool:
+    def are_harmless(self, left: LeftRows) -> bool:
+        """Whether the rows are neither duplicates nor markers."""
+        workers = sorted({worker for worker, _ in left.rows})
+        return all(self._inserts_anyway(each, left) for each in workers) and self._block_nobody()
+
+    def _inserts_anyway(self, worker: str, left: LeftRows) -> bool:
+        """Whether a worker inserts as many rows if it finds those of the others in their tables."""
+        serial, delta = self._serial, self._serial.comparison.delta
+        rows = Counter(row for row, inserter in self._inserters.items() if inserter == worker)
+        own = Counter(row.table for inserter, row in left.rows if inserter == worker)
+        others = [
+            row
+            for row in delta(left.store_state).added - rows
+            if row.table in own and serial.value(serial.start, row.location) is None
+        ]
+        if not others:
+            return True
+        start = start_with_rows(serial, left.store_state, others)
+        if not (start and (run := serial.try_arriving(worker, start.store_state, 0))):
+            return False
+        new = delta(run.store_state).added.elements()
+        inserted = (row for row in new if serial.value(start.store_state, row.location) is None)
+        return own <= Counter(row.table for row in inserted)
+
+    def _block_nobody(self) -> bool:
         """Whether each worker does the same with these rows in the initial data as without them."""
         serial = self._serial
         start = start_with_rows(serial, self._final.store_state, self._inserters)
@@ -80,6 +108,8 @@ class InsertedRows:
         if not record.table or record.location in history.unattributed | serial.locks:
             return None
         if may_be_middleware(record) or serial.comparison.ignored.covers(record):
+            return None
+        if is_money_or_message(record):
             return None
         changes = [each for each in history.changes if each.location == record.location]
         if len(changes) != 1 or changes[0].old is not None:

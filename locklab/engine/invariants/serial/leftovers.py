@@ -35,10 +35,13 @@ from locklab.engine.model.answer import answer_in
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.conventions import Conventions
 from locklab.engine.model.extension import extension
+from locklab.engine.model.formatting import shortened
 from locklab.engine.model.leftovers import Action, Cause, Leftover
 from locklab.engine.model.store import without_database
 from locklab.engine.model.transitions import matches
 from locklab.engine.search.findings import Findings
+
+_MAX_VALUES_WIDTH = 80
 
 
 def find_leftovers(
@@ -69,8 +72,14 @@ def rows_left(serial: SerialExecutions) -> Iterator[tuple[str, Record, Leftover]
     """Like `find_leftovers`, for the rows that this view leaves out of the comparison."""
     left = serial.options.left_rows
     for worker, row in sorted(left.rows if left else (), key=lambda each: each[1].location):
-        actor = _actor(serial, worker)
-        yield worker, row, Leftover(Cause.REFUSED, Action.INSERTED, pattern_for(row), actor)
+        actor, role = _actor(serial, worker), _values(row)
+        yield worker, row, Leftover(Cause.REFUSED, Action.INSERTED, pattern_for(row), actor, role)
+
+
+def _values(row: Record) -> str:
+    """Show what a row holds, because only the user can tell an empty cart from a debit."""
+    cells = ", ".join(f"{column}={text}" for column, text in row.cells if text is not None)
+    return cells and f" ({shortened(cells, _MAX_VALUES_WIDTH)})"
 
 
 def _actor(serial: SerialExecutions, worker: str) -> str:
