@@ -18,12 +18,13 @@ Known gaps:
   other branch is then never checked.
 * An amount that happens to equal the process ID that a worker has stored is not compared.
 * Inside an encoded value, a recent `uniqid()` is masked even if the worker has only received it.
+* A word before an ID, as in "paid_5f3a9c01", is masked with it. So is data with no separator.
 """
 
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
-from itertools import chain, pairwise, takewhile, zip_longest
+from itertools import accumulate, chain, pairwise, takewhile, zip_longest
 from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, describe
@@ -66,6 +67,12 @@ _TIMESTAMP_TOLERANCE_S = 60.0
 _FINE_TIMESTAMP = re.compile(rb"\b[1-3][0-9]{9}(?:[0-9]{6}|\.[0-9]{4})|:[0-9]{2}\.[0-9]{4}")
 #: Replaces a random field in the label of an encoded value.
 _MASK = b"?"
+#: Joins data to an ID. It includes the sign of a negative number.
+_JOINER = re.compile(rb"([-_]-?)")
+#: Other text that two runs share next to an ID may be chance, or a seeded token.
+_NUMBER_OR_WORD = re.compile(rb"%s|[A-Z]?[a-z]{3,}|[A-Z]{3,}" % _NUMBER.pattern)
+#: A masked ID whose prefix only says what kind of ID it is, as in "order_?".
+_PREFIXED_MASK = re.compile(rb"[A-Za-z_-]*%s" % re.escape(_MASK))
 #: How many equal bytes at either end show that two binary values are not entirely random.
 _MIN_FIXED_BYTES = 4
 _UUID_BYTES = 16
@@ -215,26 +222,49 @@ def _pieces(canonical: bytes, actual: bytes) -> list[tuple[bytes, bytes]]:
     name = _NAME.match(canonical)
     if name and actual.startswith(name[0]):
         return [(name[0], name[0]), *_pieces(canonical[name.end() :], actual[name.end() :])]
-    ours, theirs = SLASH.split(canonical), SLASH.split(actual)
-    if decode(canonical) or not is_text(canonical) or min(len(ours), len(theirs)) == 1:
+    if decode(canonical) or not is_text(canonical):
         return [(canonical, actual)]
-    if len(ours) != len(theirs):  # the token has slashes, so only the ends line up
-        size = min(len(ours), len(theirs)) - 1
-        start = _common_length(ours[:size], theirs) // 2 * 2
-        end = _common_length(ours[::-1][: size - start], theirs[::-1]) // 2 * 2
-        for segments in ours, theirs:
-            middle = slice(start, len(segments) - end)
-            segments[middle] = [b"".join(segments[middle])]
     # An empty segment is only the gap before a leading slash, or between two.
-    shared = [index for index in range(0, len(ours), 2) if b"" != ours[index] == theirs[index]]
-    cuts = sorted({0, len(ours), *(max(at + step, 0) for at in shared for step in (-1, 0, 1, 2))})
-    spans = (slice(*span) for span in pairwise(cuts) if span[0] < len(ours))
-    return [(b"".join(ours[span]), b"".join(theirs[span])) for span in spans]
+    return _cut_at_shared_fields(SLASH.split(canonical), SLASH.split(actual), is_data=bool)
 
 
-def _common_length(first: list[bytes], second: list[bytes]) -> int:
-    pairs = zip(first, second, strict=False)
-    return sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
+def _cut_at_shared_fields(
+    ours: list[bytes], theirs: list[bytes], is_data: Callable[[bytes], object]
+) -> list[tuple[bytes, bytes]]:
+    """Cut around each field that two runs have in the same place, and around its separators.
+
+    In both lists, fields alternate with separators. Some of those may be characters of a token.
+    """
+    their_indexes = {place: index for index, places in _places(theirs) for place in places}
+    cuts, previous = {(0, 0), (len(ours), len(theirs))}, (-2, -2)
+    for index, places in _places(ours):
+        other = next((their_indexes[place] for place in places if place in their_indexes), None)
+        if other is None or not is_data(ours[index]):
+            continue
+        # Each piece needs a counterpart, so both runs must have one before and after, or neither.
+        before = index - previous[0] - 2, other - previous[1] - 2
+        after = len(ours) - index - 1, len(theirs) - other - 1
+        if all(sizes == (0, 0) or min(sizes) > 0 for sizes in (before, after)):
+            steps = (step for step in (-1, 0, 1, 2) if 0 <= index + step < len(ours))
+            cuts.update((index + step, other + step) for step in steps)
+            previous = index, other
+    return [
+        (b"".join(ours[start[0] : end[0]]), b"".join(theirs[start[1] : end[1]]))
+        for start, end in pairwise(sorted(cuts))
+    ]
+
+
+def _places(items: list[bytes]) -> Iterator[tuple[int, list[tuple[object, ...]]]]:
+    """Yield each field's index, and its text together with each way to say where it is.
+
+    A token either has a fixed length or contains no separators. A field that is merely somewhere
+    in both runs does not count, because long tokens share short fields by chance.
+    """
+    offsets = [0, *accumulate(len(SLASH.sub(b"/", item)) for item in items)]
+    for index in range(0, len(items), 2):
+        field, offset = items[index], offsets[index]
+        from_end = offset - offsets[-1]
+        yield index, [(field, offset), (field, from_end), (field, index, len(items))]
 
 
 def _classify(canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]) -> Difference:
@@ -321,7 +351,27 @@ def _masked_piece(piece: bytes, other: bytes) -> bytes:
         return piece
     if decode(piece) and decode(other):
         return _MASK + b"".join(_label_suffix(Difference(RANDOM, piece, other)))
-    return _MASK
+    return _masked_fields(piece, other) if is_text(piece) else _MASK
+
+
+def _masked_fields(token: bytes, other: bytes) -> bytes:
+    """Mask a token, except for the numbers and words that "-" or "_" joins to it in both runs.
+
+    >>> _masked_fields(b"a8Zz19dq-70-k3-Rt7", b"77bc0d1e-70-Yb2Vm5")
+    b'?-70-?'
+    """
+    # Ordered UUIDs begin alike, so replace each by one field that differs.
+    ours = _JOINER.split(_UUID_TEXT.sub(b"0", token))
+    theirs = _JOINER.split(_UUID_TEXT.sub(b"1", other))
+    masked = b""
+    for pair in _cut_at_shared_fields(ours, theirs, is_data=_NUMBER_OR_WORD.fullmatch):
+        if all(map(_JOINER.fullmatch, pair)):
+            masked += min(pair, key=len)  # the longer one includes a character of its token
+        else:
+            masked += (
+                _MASK if _may_vary(*pair) or not _NUMBER_OR_WORD.fullmatch(pair[0]) else pair[0]
+            )
+    return _MASK if _PREFIXED_MASK.fullmatch(masked) else masked
 
 
 def encodes_fine_timestamp(part: bytes) -> bool:

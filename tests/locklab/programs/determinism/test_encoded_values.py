@@ -56,6 +56,38 @@ def test_an_encoded_value_shows_its_data(encode, expected):
     assert shown(encode(SEALS[0]), encode(SEALS[1])) == expected
 
 
+@pytest.mark.parametrize("slash", ["/", r"\/"])
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ("a8Zz19dq/70/k3Rt7YbN", "77/c0d1e/70/Yb2/m5Ha9", "token-A-1/70/token-A-2"),
+        ("a8Zz19dq/70/k3Rt7YbN", "77/c0d1e5/70/Yb2/m5Ha", "token-A-1/70/token-A-2"),
+        ("a8Zz19dq/70/k3Rt7YbN", "77bc0d1e5/70/Yb2Vm5Ha9", "token-A-1/70/token-A-2"),
+        ("a8Z/7/dq1k3Rt7YbN", "77bc0d/e5Y/7/m5Ha", "token-A-1"),
+        ("a8Zz/19dq", "a8Zz/77bc0d1e/19dq", "a8Zz/token-A-1"),
+    ],
+)
+def test_a_path_segment_is_data_if_it_keeps_its_place(first, second, expected, slash):
+    first, second, expected = (text.replace("/", slash) for text in (first, second, expected))
+    assert shown(first, second).partition("(")[0] == expected
+
+
+@pytest.mark.parametrize(
+    ("form", "suffix"),
+    [
+        ("{0}-70-{0}", "(?-70-?)"),
+        ("{0}_-7.50", "(?_-7.50)"),
+        ("17_{0}_paid", "(17_?_paid)"),
+        ("order_{0}", ""),
+        ("{0}-w-70", "(?-70)"),
+        ("01941f29-7000-7000-8000-0000000{1}", ""),
+    ],
+)
+def test_data_that_is_joined_to_an_id_stays_visible(form, suffix):
+    first, second = form.format("-8Zz19dq", "0a3f1"), form.format("7_bc0d1e", "b77c2")
+    assert shown(first, second) == f"token-A-1{suffix}"
+
+
 def test_the_parts_of_a_jwt_are_separate_although_digits_surround_the_dot():
     claims = [packed(jti=jti, n="12t") for jti in ("a8Zz19dq11", "77bc0d1e22")]
     claims = [each.rstrip("=") for each in claims]
