@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence, Set
 from dataclasses import dataclass
 
+from locklab.command.replay_line import variables_in
 from locklab.command.report.content import Failure, Report
 from locklab.command.report.locks import locks_in
 from locklab.command.report.races import Operation, operations
@@ -43,7 +44,7 @@ def as_brief_text(report: Report, failure: Failure, style: Style, is_final: bool
         tail += (style.labelled(style.fill(line)) for line in failure.diagnosis.alternative)
         if failure.other_mistake:
             tail += style.labelled(style.fill(failure.lock_caption)), failure.lock_command
-        tail += style.labelled("Replay it (add --trace to see every step):"), failure.trace.call
+        tail += style.labelled(_replay_caption(failure.trace.call)), failure.trace.call
     has_lock = failure.diagnosis.lock or failure.diagnosis.cause or locks_in(failure.trace)
     limit = _MAX_LINES_WITH_LOCK if has_lock else _MAX_LINES
     room = limit - _height([*head, "", "", *tail])
@@ -54,6 +55,18 @@ def as_brief_text(report: Report, failure: Failure, style: Style, is_final: bool
     except Exception:  # As in `Failure.of`, an analysis that fails must not cost the verdict.
         steps = list(step_lines(failure.excerpt, style, all_steps=False))
     return "\n\n".join("\n".join(section) for section in (head, steps, tail) if section)
+
+
+def _replay_caption(command: str) -> str:
+    """Say which variables the command needs.
+
+    >>> _replay_caption('locklab explore key="${KEY:?}"')
+    'Replay it (set KEY to the secret that it replaces; add --trace to see every step):'
+    """
+    names = variables_in(command)
+    secrets = "secret that it replaces" if len(names) == 1 else "secrets that they replace"
+    first = f"set {', '.join(names)} to the {secrets}; " if names else ""
+    return f"Replay it ({first}add --trace to see every step):"
 
 
 def _height(lines: Sequence[str]) -> int:
