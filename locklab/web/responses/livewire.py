@@ -163,7 +163,7 @@ class LivewireResponse(Response):
                 "has the wrong type. Put APP_DEBUG=true before the command to see the error."
             )
         if self.is_failure:
-            return f"Check the names of the method and the properties. {super().advice()}"
+            return f"{super().advice()} An unknown method or property can also cause this status."
         return super().advice()
 
     @property
