@@ -330,16 +330,27 @@ def _decode_json(text: str) -> str:
     """
 
     def decode(match: re.Match[str]) -> str:
-        try:
-            fields = json.loads(base64.urlsafe_b64decode(f"{match[0]}=="))
-        except ValueError, RecursionError:
+        fields = _encoded_fields(match[0])
+        if fields is None or is_encrypted(match[0]):
             return match[0]
-        is_encrypted = fields.keys() >= {"iv", "value", "mac"}  # by Laravel, so nothing is readable
-        return match[0] if is_encrypted else f"base64({_tidy(json.dumps(fields))})"
+        return f"base64({_tidy(json.dumps(fields))})"
 
     for pattern in _ENCODED_JSON:
         text = pattern.sub(decode, text)
     return text
+
+
+def is_encrypted(text: str) -> bool:
+    """Whether Laravel has encrypted this value, so that nothing in it is readable."""
+    return (_encoded_fields(text) or {}).keys() >= {"iv", "value", "mac"}
+
+
+def _encoded_fields(text: str) -> dict[str, Any] | None:
+    try:
+        fields = json.loads(base64.urlsafe_b64decode(f"{text}=="))
+    except ValueError, RecursionError:
+        return None
+    return fields if isinstance(fields, dict) else None
 
 
 def _header_parts(headers: Iterable[tuple[str, str]]) -> dict[str, str]:

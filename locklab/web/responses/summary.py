@@ -12,7 +12,15 @@ from locklab.engine.model.formatting import (
 )
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.value_guesses import IN_MESSAGE
-from locklab.web.responses.response import BODY, FIELD, Response, is_hidden, response_in
+from locklab.web.responses.response import (
+    BODY,
+    COOKIE,
+    FIELD,
+    Response,
+    is_encrypted,
+    is_hidden,
+    response_in,
+)
 
 #: Responses by worker. Those of a serial run are in its order.
 Responses = Mapping[str, Response]
@@ -59,8 +67,8 @@ def responses_in(endings: Mapping[str, Pending]) -> dict[str, Response]:
 def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
     """Say what the workers got, and what they get in the serial runs.
 
-    If the statuses do not show a difference, one part that differs is quoted. Timestamps are left
-    out, because they differ between most runs.
+    If the statuses do not show a difference, one part that differs is quoted. Timestamps and
+    encrypted cookies are left out, because they differ between most runs.
 
     >>> ok, used = Response(200), Response(403)
     >>> compare_responses({"A": ok, "B": ok}, [{"A": ok, "B": used}, {"B": ok, "A": used}])
@@ -86,13 +94,9 @@ def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
     if not orders:
         return text
     if alike and not difference:
-        is_exact = any(
-            all(
-                each.compared_parts() == run[name].compared_parts() for name, each in actual.items()
-            )
-            for run in alike
-        )
-        return f"{text}, as in a serial run{'' if is_exact else ', apart from timestamps'}"
+        fewest = min((_left_out(actual, run) for run in alike), key=len)
+        left_out = " and ".join(fewest)
+        return f"{text}, as in a serial run{left_out and f', apart from {left_out}'}"
     sequences = {tuple(got for _, got in order) for order in orders}
     if len(sequences) == 1 and len(ours) > 1:
         if len(set(min(sequences))) == 1:
@@ -121,7 +125,27 @@ def _parts(response: Response) -> dict[str, str]:
     is_long_json = BODY not in parts and len(text) > _MAX_QUOTE
     if parts and not is_long_json:
         parts = {_TEXT: text} | parts
-    return {name: _without_timestamps(part) for name, part in parts.items()}
+    encrypted = _encrypted_cookies(response)
+    return {
+        name: "<encrypted>" if name in encrypted else _without_timestamps(part)
+        for name, part in parts.items()
+    }
+
+
+def _encrypted_cookies(response: Response) -> set[str]:
+    cookies = ((name, text) for name, text in response.parts if name.startswith(f"{COOKIE}."))
+    return {apply_display_names(name) for name, text in cookies if is_encrypted(text)}
+
+
+def _left_out(actual: Responses, serial: Responses) -> list[str]:
+    """Say what differs between responses that have no `_differences`."""
+    kinds = set()
+    for worker, response in actual.items():
+        encrypted, theirs = _encrypted_cookies(response), serial[worker].compared_parts()
+        for name, text in response.compared_parts().items():
+            if text != theirs.get(name):
+                kinds.add("encrypted cookies" if name in encrypted else "timestamps")
+    return sorted(kinds)
 
 
 def _without_timestamps(text: str) -> str:

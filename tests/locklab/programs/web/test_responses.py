@@ -1,5 +1,6 @@
 """How responses decide a verdict. Python workers return them here, so no server has to start."""
 
+import base64
 import contextlib
 
 import pytest
@@ -96,6 +97,17 @@ def test_a_report_quotes_only_the_part_of_a_response_that_differs(headers, body,
         f"A got {first} and B got {second}; one at a time, each gets {first}"
     )
     assert compare_responses(serial[0], serial) == "both got 200, as in a serial run"
+
+
+def test_a_report_does_not_quote_an_encrypted_cookie():
+    def response(iv, body=b"Thanks"):
+        value = base64.b64encode(b'{"iv":"%d","value":"x","mac":"y"}' % iv)
+        return {"A": Response.of(200, [(b"set-cookie", b"XSRF-TOKEN=" + value)], body)}
+
+    assert compare_responses(response(1), [response(2)]) == (
+        "A got 200, as in a serial run, apart from encrypted cookies"
+    )
+    assert '("Sorry")' in compare_responses(response(1, b"Sorry"), [response(2)])
 
 
 def test_ignoring_the_output_leaves_only_the_status():
