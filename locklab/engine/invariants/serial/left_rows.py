@@ -5,9 +5,9 @@
     UPDATE products -> 0 rows    and is then refused.
 
 A serial run refuses B at its first statement, so it has no such cart. The judge therefore reviews
-the state again as if those rows were absent; see `Options.left_rows`. All other data must match a
-serial run of all the workers, B included. If the state then passes, the rows are `leftovers`,
-because an orphaned order looks just like an empty cart.
+the state again as if those rows were absent; see `Options.left_rows`. All other data, emails and
+calls must match a serial run of all the workers, B included. If the state then passes, the rows are
+`leftovers`, because an orphaned order looks just like an empty cart.
 
 A *duplicate* is no leftover. B must insert its rows even if the other workers' rows are already in
 those tables. If it would have found A's cart instead, then its own comes from a race.
@@ -62,7 +62,7 @@ class InsertedRows:
         """
         for records in _subsets({row: (by, row.table) for row, by in self._inserters.items()}):
             rows = frozenset((self._inserters[each], each) for each in records)
-            if rows and self._has_no_extra_output({worker for worker, _ in rows}):
+            if rows and self._has_serial_output({worker for worker, _ in rows}):
                 yield LeftRows(self._final.store_state, rows), _without(self._final.history, rows)
 
     def are_harmless(self, left: LeftRows) -> bool:
@@ -154,20 +154,15 @@ class InsertedRows:
         targets = {each.table.lower() or each.location[0] for each in work}
         return any(not any(is_within(each, target) for each in written) for target in targets)
 
-    def _has_no_extra_output(self, refused: set[str]) -> bool:
-        """Whether a serial run that omits or refuses these workers has all the emails and calls."""
+    def _has_serial_output(self, refused: set[str]) -> bool:
+        """Whether a serial run that refuses these workers has the same emails and calls."""
         serial, (store_state, history, _) = self._serial, self._final
-        if not (sent := _outputs(history.emails, history.effects)):
-            return True
-        for size in range(len(refused) + 1):
-            for omitted in combinations(sorted(refused), size):
-                workers = serial.worker_names.difference(omitted)
-                for result in serial.results(workers, serial.now_ms(store_state)):
-                    stops = (each for each in result.runs if each.worker in refused)
-                    are_refused = all(self._is_unusual(e.worker, e.ended) for e in stops)
-                    if are_refused and sent <= _outputs_of(result.runs):
-                        return True
-        return False
+        sent = _outputs(history.emails, history.effects)
+        return any(
+            sent == _outputs_of(result.runs)
+            and all(self._is_unusual(e.worker, e.ended) for e in result.runs if e.worker in refused)
+            for result in serial.results(serial.worker_names, serial.now_ms(store_state))
+        )
 
     def _is_alike(self, retry: SoloRun, usual: SoloRun, copies: Mapping[Record, Record]) -> bool:
         """Compare two runs, of which the first began with the copies of the rows."""
