@@ -436,7 +436,7 @@ def test_merging_preserves_schedule_counts(worker, faults):
     )
     found = explored(reductions="on")
     unreduced = explored(reductions="off")
-    for what in ("schedules", "violating", "cut", "verdict", "doubt"):
+    for what in ("schedules", "violating", "cut", "verdict", "doubts"):
         assert getattr(found, what) == getattr(unreduced, what)
     assert str(found.counterexample) == str(unreduced.counterexample)
     assert found.states <= unreduced.states
