@@ -56,8 +56,7 @@ class Limiter(NamedTuple):
 
     @property
     def names(self) -> tuple[str, str]:
-        database, count = split_database(self.name)
-        return self.name, in_database(database, count + FrameworkConventions.throttle_suffix)
+        return self.name, _timer_of(self.name)
 
     @property
     def condition(self) -> Doubt:
@@ -76,7 +75,9 @@ def find_limiters(serial: SerialExecutions) -> list[Limiter]:
                 writers[name].add(run.worker)
                 stored[name] = key
     middleware = set(chain(*(each.written for each in Separation.of(serial.space).found)))
-    known = {**serial.contents(serial.start), **stored}
+    # A timer may be in the initial data, which can be too large to visit.
+    start, timers = serial.contents(serial.start), map(_timer_of, stored)
+    known = {name: start[name] for name in timers if name in start} | stored
     found = []
     for name in sorted(throttle_keys(known) & stored.keys() - middleware):
         record = next(records_of(name, stored[name], omit=()), None)
@@ -87,6 +88,11 @@ def find_limiters(serial: SerialExecutions) -> list[Limiter]:
         if all(each in known and _number_in(known[each]) is not None for each in limiter.names):
             found.append(limiter)
     return found
+
+
+def _timer_of(name: str) -> str:
+    database, count = split_database(name)
+    return in_database(database, count + FrameworkConventions.throttle_suffix)
 
 
 def _number_in(key: Key) -> int | None:
