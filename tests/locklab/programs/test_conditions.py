@@ -226,11 +226,11 @@ $redis->del('lock');"""
 
 @pytest.mark.repeat
 @pytest.mark.needs("mariadb", "virtual-time")
-def test_one_command_covers_a_double_click_and_a_row(job, capsys):
+def test_a_row_cannot_be_accepted_if_no_serial_run_refuses_its_request(job):
     job(CHARGE.partition("$post")[0] + ADD)
     Path("shop.sql").write_text(SHOP)
-    options, _ = follow_the_report(capsys, "POST /add Cookie:user=1", "--app=worker.php", *DATABASE)
-    assert options == ["leftover:carts", "repeat:/add"]
+    words = "POST /add", "--app=worker.php", *DATABASE, "--pauses=0", "--accept=leftover:carts"
+    assert main(["explore", *words]) == 1
 
 
 UUID_SHOP = """CREATE TABLE carts (id CHAR(36) PRIMARY KEY, owner TEXT);
