@@ -38,4 +38,4 @@ dependencies:
       - hiredis==3.5.0
       - fakeredis==2.42.1
       - lupa==2.9  # optional dependency of fakeredis, needed for Lua scripts
-      - sqlglot==30.42.0
+      - sqlglot==30.44.0
