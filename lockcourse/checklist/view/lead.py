@@ -104,6 +104,12 @@ def listings(view: View) -> list[View]:
     return list(view["parts"][1:] if view["lead"]["is_snippet"] else view["parts"])
 
 
+def blocks_outside_listings(view: View) -> list[View]:
+    """The first screen's code that no listing has: a diff, a snippet or a framework's feature."""
+    excerpts = {block["source"] for part in listings(view) for block in part["key_lines"]}
+    return [block for block in view["lead"]["code"] if block["source"] not in excerpts]
+
+
 def step_groups(lead: View) -> tuple[list[str], list[str]]:
     """The steps that come with the code, and those that start with "Before you deploy, "."""
     prefix = f"{strings()['labels']['before_deploy']}, "

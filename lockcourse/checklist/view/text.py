@@ -5,6 +5,7 @@ from collections.abc import Iterable
 
 from lockcourse.checklist.view.lead import (
     View,
+    blocks_outside_listings,
     complete_blocks,
     listings,
     open_question_texts,
@@ -103,7 +104,7 @@ def complete_code_text(view: View) -> str:
     """The whole pull request, or the code of the pattern and its companions."""
     if change := view["pull_request"]:
         return f"{view['lead']['title']}\n\n{change['diff']}"
-    snippets = view["lead"]["code"] if view["lead"]["is_snippet"] else []
+    snippets = blocks_outside_listings(view)
     files = map(_file_text, view["files"])
     return _lines(*map(_code_block, snippets), *map(code_text, listings(view)), *files)
 

@@ -12,6 +12,7 @@ from lockcourse.checklist.view.document import CLOSING_FIELDS, COMMENT
 from lockcourse.checklist.view.lead import complete_blocks, listings, step_groups
 from lockcourse.checklist.view.markdown import first_screen, plan
 from lockcourse.checklist.view.strings import strings
+from lockcourse.checklist.view.text import complete_code_text
 from lockcourse.publish.book.outputs import _output
 from tests.lockcourse.checklist.recipes.paths import paths
 
@@ -83,6 +84,17 @@ def test_only_the_steps_and_the_code_are_folded(recipe: str) -> None:
             assert all(one in how.split("```")[0] for one in (*steps, lead["caption"]))
             assert all(one in how for one in (*code, *more))
             assert not re.search(r"^## .*\n(\n## |\n<details>|\Z)", shown, re.M)  # empty section
+
+
+def test_a_frameworks_feature_is_saved_with_its_condition_beside_the_listing() -> None:
+    decision = next(
+        one
+        for one in map(decide, paths("jobs_out_of_order"))
+        if "Bus::chain()" in one.view["lead"]["summary"]
+    )
+    for text in rendered(decision, "pr"), complete_code_text(decision.view):
+        condition = text.index("If one request creates all the jobs")
+        assert condition < text.index("Bus::chain([") < text.index("function enqueueJob")
 
 
 def test_the_plan_is_the_full_record_without_the_fold() -> None:
