@@ -18,7 +18,7 @@ runs:
   steps:
     # The runner's own Python may be too old, but it stays on PATH for the workers.
     - id: python
-      uses: actions/setup-python@v6
+      uses: actions/setup-python@v7
       # It has no build for some containers, whose python3 is then used.
       continue-on-error: true
       with:

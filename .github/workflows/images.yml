@@ -20,23 +20,23 @@ jobs:
     uses: ./.github/workflows/test.yml
 
   binder:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
-      - run: pip install jupyter-repo2docker==2026.4.0
+      - run: pip install jupyter-repo2docker==2026.12.0
       - run: repo2docker --no-run --image-name lock-lab-binder .
       - run: docker run --rm lock-lab-binder python -m labkit
       - run: docker run --rm lock-lab-binder pytest --nbval notebooks
 
   container:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: docker build --file container/Containerfile --tag lock-lab .
       - run: docker run --rm --network none lock-lab python -m labkit
       - run: docker run --rm --network none lock-lab pytest --nbval notebooks
@@ -45,10 +45,10 @@ jobs:
 
   # Smoke-test the checker image on a PHP example before the next job publishes it.
   checker:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: docker build --file container/checker.Containerfile --tag lock-lab-checker .
       - run: >
           docker run --rm --cap-add SYS_PTRACE -v "$PWD/examples/php":/app lock-lab-checker explore
@@ -64,13 +64,13 @@ jobs:
 
   publish-checker:
     needs: [test, checker]
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 15
     # This is a separate job so that no repository code runs with write permission.
     permissions:
       packages: write
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: checker
       - env:

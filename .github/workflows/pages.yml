@@ -21,22 +21,22 @@ jobs:
   # Only the site's own tests, with locked packages on a stable Debian, so that a new release of
   # Laravel or a problem on another platform cannot keep a course from being published.
   test:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     container:
       image: python:3.15-bookworm
       options: --init
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$PWD"
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: "26"
       - run: .ci/install website
       - run: python3 lab.py test --repeats --group website
 
   build:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 15
     permissions:
       contents: read
@@ -45,12 +45,12 @@ jobs:
       # Provides the site's URL, and fails early if Pages is not enabled.
       - id: pages
         uses: actions/configure-pages@v6
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
       # Bundles Python, PostgreSQL and the editor for the browser.
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: "26"
       # Some bug pages are computed on MariaDB. lab.py installs PostgreSQL itself.
@@ -68,7 +68,7 @@ jobs:
 
   publish:
     needs: [test, build]
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 10
     # This is the only job with write permissions, so it runs no code from the repository.
     permissions:
