@@ -358,7 +358,7 @@ def _look_up(name: str, values: Mapping[str, Any]) -> Any:
         known = f" The responses have: {', '.join(list(fields)[:20])}." if fields else ""
         raise ValueError(
             f"{{{name}}} is not a field of a JSON response to a preparatory request. Send a "
-            f"request that returns it with --before.{known}"
+            f"request that returns it with --before, or send this text itself with --raw.{known}"
         )
     return fields[name]
 
