@@ -10,7 +10,7 @@ PATH=$PATH:$RUNNER_TEMP/bin
 
 if ! "$CHECKER_PYTHON" -c 'import sys; sys.exit(sys.version_info < (3, 14))'; then
     echo "::error::Lock Lab needs Python 3.15, which actions/setup-python could not install here." \
-        "Install it as python3 before this step, or run this job on ubuntu-24.04."
+        "Install it as python3 before this step, or run this job on ubuntu-26.04."
     exit 3 # as when `locklab explore` cannot run
 fi
 
