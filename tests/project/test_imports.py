@@ -168,7 +168,7 @@ for name in {names}:
     return subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.repeat(portable=True)
 def test_the_checker_imports_without_the_course():
     result = import_without({*OF_NOTEBOOKS, "labkit", "lockcourse"}, ["locklab"])
     assert result.returncode == 0, result.stderr[-2000:]
@@ -209,7 +209,7 @@ def test_a_database_can_be_imported_without_its_driver():
     subprocess.run([sys.executable, "-c", code], check=True)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.repeat(portable=True)
 def test_a_check_does_not_import_numpy_but_leaves_it_importable():
     code = (
         "import argparse, sys; from locklab.command.commands import explore_arguments; "

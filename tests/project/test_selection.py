@@ -126,7 +126,7 @@ def test_a_changed_chapter_runs_in_a_learners_installation():
     assert re.findall(r"test_first_run.py::\w+\[(.*)]", output) == ["05-let-the-database-decide"]
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_a_chapter_runs_the_contracts_repeats_only_for_its_own_locks():
     options = ["--collect-only", "-q", "--tier=repeats", *select([CHAPTER]).arguments()]
     command = [sys.executable, "-m", "pytest", *options, "tests/lock_contract"]

@@ -64,11 +64,13 @@ def test_a_filter_does_not_change_the_sample(collect):
     assert collect("--tier=full", "-k", "sampled[2] or sampled[3]") == ["sampled[3]"]
 
 
+@pytest.mark.repeat
 def test_portable_adds_only_tests_that_need_no_program(collect):
     assert collect("--tier=default") == ["quick"]
     assert collect("--tier=default", "--portable") == ["quick", "portable"]
 
 
+@pytest.mark.repeat
 def test_every_test_is_in_exactly_one_shard(collect):
     first, second = (collect(*EVERY_TIER, f"--shard={number}/2") for number in (1, 2))
     assert first and second

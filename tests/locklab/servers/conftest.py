@@ -12,7 +12,11 @@ from locklab.servers import running
 from tests.requirements import REDIS_8
 
 NOT_HERE = pytest.mark.skip("comparisons with real servers (there is no Redis for Windows)")
-KINDS = ["valkey", pytest.param("redis", marks=pytest.mark.needs("redis-server"))]
+#: `test_cases.py` and `test_versions.py` compare the simulation with Redis in the full tier.
+KINDS = [
+    "valkey",
+    pytest.param("redis", marks=[pytest.mark.needs("redis-server"), pytest.mark.repeat]),
+]
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

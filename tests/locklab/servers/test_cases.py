@@ -49,6 +49,7 @@ def transfer(me):
     return me.shared.bank.execute("SELECT balance FROM account").value
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("schedule", ["A A A A A B", "A A A! B", "A A A? t B B B B B", "A A A~ B"])
 def test_database_faults_match_the_simulation_during_a_live_replay(server, schedule):
     def left(lab):

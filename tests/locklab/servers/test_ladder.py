@@ -34,8 +34,7 @@ def understands(server, name):
 # -- lock implementations --------------------------------------------------------------------------
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize("name", [name for name in RUNGS if name != NEEDS_REDIS_8_4])
 def test_each_lock_matches_the_simulation_on_every_server(servers, name):
     assert_matches_simulation(servers, name)
@@ -189,8 +188,7 @@ WAITS = {
 }
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize("name", WAITS)
 def test_blocking_commands_match_the_simulation(server, name):
     case = WAITS[name]

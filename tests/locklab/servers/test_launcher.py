@@ -217,7 +217,7 @@ def test_cleanup_after_python_is_stopped(kind, number):
     wait_until(lambda: not alive(int(pid)) and not Path(log).parent.exists())
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.repeat(portable=True)
 def test_cleanup_if_the_block_is_never_exited():
     """A notebook cell calls `running().__enter__()`, and the kernel later shuts down."""
     code = (

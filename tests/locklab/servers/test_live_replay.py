@@ -42,7 +42,7 @@ def traces_of(name):
     return [*named, *enumerated_traces(case), *random_traces(case, each, seed=7)]
 
 
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_a_real_server_matches_the_simulation(server, name):

@@ -21,7 +21,7 @@ from locklab.stores import mariadb, postgres, sqlite
 from tests.locklab.stores.plain import Plain
 from tests.locklab.stores.plain_mariadb import DEADLOCK, PlainMariaDB
 
-pytestmark = pytest.mark.sample(2)
+pytestmark = pytest.mark.sample(1)
 
 ROUNDS = 40
 SEATS = (

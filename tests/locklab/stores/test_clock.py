@@ -12,6 +12,7 @@ from locklab.stores.postgresql import dialect as postgresql
 from tests.locklab.stores.everyday import (
     MARIADB,
     PGLITE,
+    PGLITE_REPEAT,
     POSTGRES,
     SQLITE,
     declaring,
@@ -97,7 +98,7 @@ def test_the_clock_survives_a_failed_transaction(database):
     assert run(database, body, [LOG]) == 2
 
 
-@on_servers
+@on(MARIADB, POSTGRES, PGLITE)
 def test_the_seed_the_setup_and_the_invariant_use_the_virtual_clock(database):
     seen = []
 
@@ -213,7 +214,7 @@ ON_POSTGRESQL = (
             ("SET NAMES utf8mb4", "remove it"),
         ),
         *refused(POSTGRES, *ON_POSTGRESQL),
-        *refused(PGLITE, *ON_POSTGRESQL),
+        *refused(PGLITE_REPEAT, *ON_POSTGRESQL),
     ],
 )
 def test_a_refusal_says_what_to_write_instead(database, sql, advice):

@@ -22,6 +22,8 @@ from tests.locklab.stores.everyday import (
 FIND = "SELECT id FROM item WHERE "
 
 
+@pytest.mark.sample(22)
+@pytest.mark.slow(portable=True)
 @on_all
 @pytest.mark.parametrize(
     ("condition", "values"),
@@ -59,6 +61,8 @@ def test_sqlite_keeps_its_own_placeholders(database):
     assert rows(database, "SELECT ?2, ?1, ?1", 1, 2) == [(2, 1, 1)]
 
 
+@pytest.mark.sample(7)
+@pytest.mark.slow(portable=True)
 @on_servers
 @pytest.mark.parametrize(
     ("condition", "values", "message"),
@@ -75,6 +79,8 @@ def test_the_number_of_values_must_match(database, condition, values, message):
     assert message in programming_error(database, FIND + condition, *values)
 
 
+@pytest.mark.sample(13)
+@pytest.mark.slow(portable=True)
 @on_all
 @pytest.mark.parametrize(
     ("condition", "values", "message"),

@@ -5,7 +5,15 @@ import textwrap
 import pytest
 
 from locklab import LabkitError, explore
-from tests.locklab.stores.everyday import MARIADB, PGLITE, POSTGRES, declaring, on, run
+from tests.locklab.stores.everyday import (
+    MARIADB,
+    PGLITE,
+    PGLITE_REPEAT,
+    POSTGRES,
+    declaring,
+    on,
+    run,
+)
 
 USERS = """CREATE TABLE `users` (
   `id` bigint unsigned NOT NULL AUTO_INCREMENT,
@@ -147,7 +155,7 @@ def test_a_bad_paste_into_mysql_says_what_to_do(database, tables, advice):
     assert advice in load_error(database, tables)
 
 
-@on(POSTGRES, PGLITE)
+@on(POSTGRES, PGLITE_REPEAT)
 @pytest.mark.parametrize(
     ("tables", "advice"),
     [

@@ -99,7 +99,9 @@ def test_a_wait_names_the_lock_and_its_holder(held, requested, lock):
 
 
 @pytest.mark.parametrize("product", [mysql, mariadb])
-@pytest.mark.parametrize(("busy_reads", "row"), [(7, "t 1"), (10**6, "a row of t")])
+@pytest.mark.parametrize(
+    ("busy_reads", "row"), [(7, "t 1"), pytest.param(10**6, "a row of t", marks=pytest.mark.repeat)]
+)
 def test_a_row_that_innodb_omits_is_read_again(monkeypatch, product, busy_reads, row):
     run_sql, reads = Backend.run_sql, itertools.count(1)
 

@@ -122,6 +122,7 @@ def behind_utc(admin):
     admin("SET GLOBAL time_zone = DEFAULT")
 
 
+@pytest.mark.sample(1)
 @each_account
 def test_the_clock_agrees_with_python_in_any_time_zone(log_in, grants, behind_utc, monkeypatch):
     log_in(*grants)
@@ -152,6 +153,7 @@ def test_a_program_keeps_the_servers_time_zone(log_in, behind_utc, tmp_path):
         )
 
 
+@pytest.mark.sample(1)
 @each_account
 def test_a_lost_update_is_found(log_in, grants):
     log_in(*grants)
@@ -192,6 +194,7 @@ def test_a_python_worker_cannot_reach_outside(log_in, grants):
     assert "not allowed" in outcome(mariadb(*TABLES), "ALTER USER USER() IDENTIFIED BY 'changed'")
 
 
+@pytest.mark.sample(1)
 @each_account
 def test_an_external_program_cannot_reach_outside(log_in, grants, tmp_path):
     log_in(*grants)
@@ -222,6 +225,7 @@ def test_dumped_views_and_password_columns_load(log_in, grants):
     assert "denied" not in outcome(resource, "SELECT * FROM v")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "grant", ["ALL ON shop.*", "UPDATE (id) ON shop.item", "ALL ON *.*", "FILE ON *.*", "writer"]
 )
@@ -330,6 +334,7 @@ def test_stored_code_loads_but_never_runs(log_in):
         mariadb(*TABLES, *code, "DELETE FROM account").store()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(("dialect", "switch"), [(None, "on"), ("mysql", "off")])
 def test_only_the_command_keeps_the_servers_isolation(log_in, admin, dialect, switch):
     def settings(database):

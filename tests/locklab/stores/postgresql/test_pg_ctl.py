@@ -84,6 +84,7 @@ def test_the_server_runs_and_is_not_left_behind(
     wait_until(lambda: not alive(int(pid)) and not Path(data).exists())
 
 
+@pytest.mark.repeat(portable=True)
 def test_a_failed_start_quotes_the_server(programs: Path) -> None:
     with run(f"server._SETTINGS['fsync'] = 'maybe'{START}", programs) as python:
         message = python.communicate()[1].splitlines()[-1]

@@ -99,8 +99,7 @@ def log_in(server, admin, monkeypatch):
     assert snapshot(admin) == before
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow
+@pytest.mark.repeat
 @each_role
 def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
     log_in(ROLES[role])
@@ -110,6 +109,7 @@ def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
         assert (report.violating, report.schedules) == case.violation_counts
 
 
+@pytest.mark.repeat(portable=True)
 def test_only_several_waiters_for_one_row_make_a_pass_undecided(log_in):
     def lock_both(me):
         me.shared.db.execute("BEGIN")
@@ -143,6 +143,7 @@ def withdraw_in_a_transaction(me):
     me.shared.db.execute("COMMIT")
 
 
+@pytest.mark.repeat(portable=True)
 def test_a_bug_is_found_although_waiters_race(log_in):
     log_in(ROLES["createdb"])
     assert search(postgres(*TABLES), withdraw_in_a_transaction, "ABC").verdict == "violated"
@@ -221,6 +222,7 @@ def test_a_python_worker_cannot_reach_outside(log_in, role):
         assert error in outcome(postgres(*TABLES), sql)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("role", ["superuser", "createdb"])
 def test_an_external_program_cannot_reach_outside(log_in, role):
@@ -326,6 +328,7 @@ def test_copy_and_functions_are_confined(log_in, role):
             load(script)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("role", ["superuser", "minimal"])
 def test_the_clock_agrees_with_python_in_any_time_zone(log_in, role, monkeypatch):
     monkeypatch.setenv("PGTZ", "America/New_York")  # like a server's default, for every connection
