@@ -97,6 +97,7 @@ def test_a_challenge_is_won_and_its_fix_survives_the_attack(page):
     assert complaints(page) == []
 
 
+@pytest.mark.repeat
 def test_the_fix_gets_no_credit_for_a_schedule_that_did_no_harm(page):
     assert "Replayed on the fix:" in tap(page.locator("#stepper-goal"), "A", "fix")
 
@@ -114,6 +115,7 @@ def test_a_solution_that_was_shown_is_no_win(page):
     assert page.evaluate("events")[-2:] == ["solved", "answered"]
 
 
+@pytest.mark.repeat
 def test_a_win_that_leaves_the_shown_solution_counts(page):
     stepper = page.locator("#stepper-goal")
     tap(stepper, "solution")
@@ -123,6 +125,7 @@ def test_a_win_that_leaves_the_shown_solution_counts(page):
     assert "your win" not in stepper.inner_text().lower()
 
 
+@pytest.mark.repeat
 def test_a_win_on_the_shared_page_is_kept_but_the_linked_schedule_is_no_win(page, chapter):
     shared = (chapter.parents[1] / SHARED_PAGE).as_uri()
     stepper = page.locator("lab-stepper").first

@@ -210,6 +210,7 @@ def test_a_reset_shows_in_the_open_notebook_but_keeps_unsaved_edits(page, open_c
     assert not file.with_name("01.old-4.ipynb").exists()
 
 
+@pytest.mark.repeat
 def test_a_win_and_the_language_survive_a_restart(page, open_chapter, clone):
     (clone / "my-notebooks" / RECORD).touch()
     hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
@@ -259,10 +260,8 @@ def long_chapter(last="print('The last output')"):
     return [new_code_cell(tall), *map(new_markdown_cell, texts), *map(new_code_cell, (tall, last))]
 
 
-@pytest.mark.parametrize(
-    "label",
-    ["Run All Cells", pytest.param("Restart Kernel and Run All Cells", marks=pytest.mark.repeat)],
-)
+@pytest.mark.repeat
+@pytest.mark.parametrize("label", ["Run All Cells", "Restart Kernel and Run All Cells"])
 def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chapter, label):
     cells = long_chapter("1 / 0")
     cells[1].id = "before-the-place"
@@ -404,6 +403,7 @@ def test_the_decisive_step_of_a_won_challenge_is_in_view(page, run_from_the_hour
     expect(page.locator("svg text", has_text="overwrites A's write")).to_be_in_viewport(ratio=0.99)
 
 
+@pytest.mark.repeat
 def test_the_lease_picture_follows_a_slider_that_is_still_held(page, run_from_the_hour):
     run_from_the_hour("sliders")
     picture = page.locator(".ll-lease svg[role=img]")
@@ -446,6 +446,7 @@ def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapte
     assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
 
 
+@pytest.mark.repeat
 def test_the_conclusion_of_a_prediction_appears_when_the_reader_answers(page, open_chapter):
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),

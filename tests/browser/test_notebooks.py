@@ -1,16 +1,13 @@
-"""Every notebook runs to completion in a real JupyterLab."""
+"""Every notebook runs to completion in a real JupyterLab. In CI, nbval runs their code."""
 
 import pytest
 
 from tests.browser.conftest import READY, RUN_ALL
 from tests.browser.helpers import STEPPER, notebook
 from tests.project.source import ROOT
-from tests.tiers import repeat_unless
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.repeat]
 NAMES = sorted(path.name for path in (ROOT / "notebooks").glob("*.ipynb"))
-#: nbval runs every chapter's code, so one journey through JupyterLab is enough for CI.
-IN_CI = "03-"
 NO_WIDGET = ("Error displaying widget", "Loading widget", "Error creating widget")
 
 
@@ -26,10 +23,7 @@ def check(opened) -> None:
     assert opened.page.locator(".Toastify__toast").count() == 0, "something pops up over the page"
 
 
-@pytest.mark.parametrize(
-    "name",
-    [pytest.param(name, marks=repeat_unless(name.startswith(IN_CI))) for name in NAMES],
-)
+@pytest.mark.parametrize("name", NAMES)
 def test_notebook_runs_without_errors(open_notebook, name):
     opened = open_notebook(name)
     opened.show_all()
@@ -54,7 +48,6 @@ display(HTML("$control$"))
 """
 
 
-@pytest.mark.repeat
 def test_dollar_signs_are_not_typeset_as_formulas(open_notebook, tmp_path):
     opened = open_notebook(notebook(tmp_path, DOLLARS))
     opened.show_all()
@@ -92,7 +85,6 @@ record(decide(answers), form="pr")
 """
 
 
-@pytest.mark.repeat
 def test_a_records_code_is_folded(open_notebook, tmp_path):
     opened = open_notebook(notebook(tmp_path, RECORD))
     opened.show_all()

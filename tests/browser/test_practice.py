@@ -98,6 +98,7 @@ def test_the_language_comes_from_the_link_then_the_last_choice_then_the_checklis
     assert language(page) == "Python"
 
 
+@pytest.mark.repeat
 def test_without_javascript_the_answers_are_in_folds(browser, book):
     with browser.new_page(java_script_enabled=False) as page:
         page.goto((book / PRACTICE).as_uri())

@@ -10,7 +10,7 @@ from tests.browser import test_decision_page
 from tests.browser.test_decision_page import press
 from tests.lockcourse.checklist.recipes.paths import paths
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.repeat]
 visit = test_decision_page.visit
 
 

@@ -7,7 +7,7 @@ import pytest
 from tests.browser.helpers import complaints, notebook
 from tests.project.source import ROOT
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.repeat]
 
 SCHEDULER = """
 from lockcourse.bugs import named
@@ -98,7 +98,6 @@ def test_click_undo_paste_hint(scheduler):
     assert opened.page_errors == [] and opened.requests_elsewhere() == []
 
 
-@pytest.mark.repeat
 def test_with_the_keyboard_only(scheduler):
     opened = scheduler(WORKER.format(settings=""))
     page = opened.page
@@ -123,7 +122,6 @@ def test_with_the_keyboard_only(scheduler):
     assert opened.cells()[0]["errors"] == [] and len(opened.cells()) == 1
 
 
-@pytest.mark.repeat
 def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     opened = scheduler(SCHEDULER.format(settings=", present=True"))
     field(opened, "Keys").click()
@@ -141,7 +139,6 @@ def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     assert size == "18px"
 
 
-@pytest.mark.repeat
 def test_the_server_is_revealed_on_demand(scheduler):
     opened = scheduler(SCHEDULER.format(settings=', schedule="A A~", hide="server"'))
     expect_text(opened, "server. Click Reveal")
@@ -185,7 +182,6 @@ LAYOUTS = {
 }
 
 
-@pytest.mark.repeat
 def test_controls_source_and_timeline_fit_a_laptop_screen(scheduler):
     calls = [
         f"display(be_the_scheduler(buy, {arguments}, check=mutual_exclusion, hint='Pause A.'))"
@@ -214,7 +210,6 @@ def test_controls_source_and_timeline_fit_a_laptop_screen(scheduler):
     opened.screenshot("stepper-layouts")
 
 
-@pytest.mark.repeat
 def test_the_code_is_as_legible_as_the_cell_above_it(scheduler):
     page = scheduler(f'{SHOP}\nbe_the_scheduler(buy, "A A", check=mutual_exclusion)').page
     page.set_viewport_size({"width": 1440, "height": 900})
@@ -242,7 +237,6 @@ HEIGHTS = """(stepper) => [
     stepper.closest(".jp-WindowedPanel-outer").clientHeight]"""
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("challenge", "schedule"),
     [("hour-naive-lock", "ABABABABAB"), ("hour-release", "AAAtBA"), ("hour-pause", "AAAtBBBBBAA")],

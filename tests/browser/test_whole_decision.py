@@ -75,6 +75,7 @@ def test_the_text_survives_going_back_and_choosing_the_situation_again(visit: Vi
     expect(page.get_by_label(NAME)).to_have_value("Checkout")
 
 
+@pytest.mark.repeat
 def test_a_corrected_cost_overrules_every_rule_that_came_from_the_lock(visit: Visit) -> None:
     review(page := visit("view=review"), "Wasted work")
     design_for(page, EXPIRES)
@@ -144,7 +145,8 @@ def test_a_rejection_keeps_the_review_and_holds_for_a_second_rule(visit: Visit) 
     expect(page.locator(".hits")).not_to_contain_text(RECIPES["lock_expires_mid_job"].symptom)
 
 
-@pytest.mark.parametrize("suffix", ["md", pytest.param("json", marks=pytest.mark.repeat)])
+@pytest.mark.repeat
+@pytest.mark.parametrize("suffix", ["md", "json"])
 def test_a_record_reopens_on_the_rule_that_was_shown(visit: Visit, suffix: str) -> None:
     page = visit(link(RENEWAL | {"current": "1"}, STOCK))
     title = page.locator("h1").inner_text()

@@ -435,7 +435,7 @@ def test_counts_match_explore():
     assert f"{found.violating:,} of {found.schedules:,} schedules" in page.counts(model)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_the_search_yields_between_time_slices(monkeypatch):
     """The fake clock advances one second per reading, so a slice is ten search steps."""
     clock = SimpleNamespace(perf_counter=itertools.count().__next__)

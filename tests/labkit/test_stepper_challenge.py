@@ -163,7 +163,7 @@ def test_one_of_several_hidden_schedules_is_chosen_without_showing_which(monkeyp
     assert (first.schedule, second.schedule) == ("A?", "A~")
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.needs("postgresql")
 def test_a_deadlock_can_be_found_and_lock_ordering_blocks_the_attack():
     def stock(lab):

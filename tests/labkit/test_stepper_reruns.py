@@ -39,6 +39,7 @@ def test_old_challenges_close_and_forget_their_stores(monkeypatch):
     assert not any(reference() for reference in created)
 
 
+@pytest.mark.repeat(portable=True)
 def test_an_old_challenge_plays_like_a_new_one():
     def play(between_clicks):
         s = challenge(ATTACK[:-2], fix=buy_atomically)
@@ -55,9 +56,10 @@ def test_an_old_challenge_plays_like_a_new_one():
     "database",
     [
         pytest.param(postgres, marks=pytest.mark.needs("postgresql")),
-        pytest.param(mariadb, marks=[pytest.mark.needs("mariadb"), pytest.mark.repeat]),
+        pytest.param(mariadb, marks=pytest.mark.needs("mariadb")),
     ],
 )
+@pytest.mark.repeat
 def test_an_old_challenge_resumes_inside_a_transaction(database):
     def setup(lab):
         lab.shared.db = database(

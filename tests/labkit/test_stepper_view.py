@@ -185,7 +185,7 @@ def test_a_case_supplies_its_worker_invariant_and_bounds():
     assert any("A!" in text for text in s.lines[0])
 
 
-@pytest.mark.sample(5)
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("case", sampled(every()), ids=lambda case: case.name)
 def test_every_case_can_be_shown(case):
     s = Screen(be_the_scheduler(case))

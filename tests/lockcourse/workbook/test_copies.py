@@ -324,6 +324,7 @@ def test_the_copied_manual_has_no_dead_links(reader):
     assert dead == []
 
 
+@pytest.mark.repeat
 @pytest.mark.slow(portable=True)
 def test_an_empty_page_is_restored(reader):
     copies.update(ROOT / "notebooks", reader)

@@ -188,15 +188,10 @@ def walk(topic, seed, events):
     return counts
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("topic", TOPICS)
 @pytest.mark.parametrize(
-    ("seed", "events"),
-    [
-        (0, 100),
-        (1, 150),
-        *(pytest.param(seed, 400, marks=pytest.mark.repeat) for seed in range(1, 8)),
-    ],
+    ("seed", "events"), [(0, 100), (1, 150), *((seed, 400) for seed in range(1, 8))]
 )
 def test_random_sessions_get_the_same_replies(topic, seed, events):
     """The first seed has two sessions, and the second has three."""

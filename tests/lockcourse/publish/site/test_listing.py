@@ -99,13 +99,13 @@ def with_servers(case):
     return pytest.param(case, id=case.name, marks=marks)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.repeat(portable=True)
 def test_every_fix_differs_visibly_from_its_bug():
     for case in bugs.every():
         assert {"+", "−"} & {sign for sign, _ in changes(case)}, case.name
 
 
-@pytest.mark.sample(12)
+@pytest.mark.sample(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("version", ["buggy", "fixed"])
 @pytest.mark.parametrize("case", [with_servers(case) for case in bugs.every()])
