@@ -22,7 +22,7 @@ on_each_database = pytest.mark.parametrize(
     [
         pytest.param("postgresql", marks=pytest.mark.needs("postgresql")),
         pytest.param("mariadb", marks=[pytest.mark.needs("mariadb"), pytest.mark.repeat]),
-        pytest.param("mysql", marks=pytest.mark.needs("mysql")),
+        pytest.param("mysql", marks=[pytest.mark.needs("mysql"), pytest.mark.repeat]),
     ],
 )
 

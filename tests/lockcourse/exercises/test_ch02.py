@@ -42,7 +42,7 @@ def test_the_starters_bug_is_described_without_its_fix():
     assert grade_python(cell("def request_export")).sentence.endswith("exports forever.")
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.repeat(portable=True)
 def test_the_feedback_names_the_starters_mistakes_one_by_one():
     source = cell("def request_export")
     for feedback, *fix in [

@@ -40,6 +40,7 @@ def test_keep_one_card(opening, solved):
     assert mark.solved is solved, mark
 
 
+@pytest.mark.repeat
 def test_parent_lock_does_not_prevent_write_skew_at_postgresql_repeatable_read():
     mark = ch05b.keep_one_card(remove_card_after(["BEGIN ISOLATION LEVEL REPEATABLE READ", LOCK]))
     assert "A returned True; B returned True" in mark.sentence

@@ -154,7 +154,7 @@ def test_correct_answers_pass(job):
     assert mark.solved, mark
 
 
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("name", WRONG)
 def test_mistakes_are_explained(name):
     job, feedback, *about_redis = WRONG[name]

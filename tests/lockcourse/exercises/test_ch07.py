@@ -57,7 +57,7 @@ def under_a_redis_lock(me, order, refund):
         me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "job", [answer(), answer(timeout="raise", guard="lookup", missing="raise"), under_a_redis_lock]
 )

@@ -30,7 +30,6 @@ def needs_redis(me):
     return me.redis.set("lock", me.token(), nx=True, ex=10) and answer()(me)
 
 
-@pytest.mark.repeat
 def test_accepts_a_row_lock():
     mark = cancel_once(answer(f"{READ} FOR UPDATE", (CANCEL, RESTOCK)))
     assert mark.solved, mark

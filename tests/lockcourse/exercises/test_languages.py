@@ -89,10 +89,11 @@ def test_a_cell_from_an_earlier_edition_grades_what_it_passes():
     assert run(source, "php").graded == PYTHON_GRADED
 
 
+@pytest.mark.sample(1)
 @pytest.mark.needs("php", "postgresql")
 @pytest.mark.parametrize(
     ("edit", "remark", "saved"),
-    [("", "It is still the starter", {}), ("// My attempt.", "", {"restock": "tried"})],
+    [("// My attempt.", "", {"restock": "tried"}), ("", "It is still the starter", {})],
 )
 def test_a_former_exercise_still_grades_the_readers_php_file(edit, remark, saved):
     form = forms()["restock"]

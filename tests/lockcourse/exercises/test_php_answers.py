@@ -39,7 +39,7 @@ def assert_graded(mark, feedback):
     ("exercise", "feedback"),
     [
         ("02-export", "no TTL"),
-        ("06-restock", "lock is busy"),
+        pytest.param("06-restock", "lock is busy", marks=pytest.mark.repeat),
         ("06b-summary", "sent twice"),
         ("07-refund", "customer got 0"),
     ],
@@ -48,22 +48,17 @@ def test_the_starter_fails(exercise, feedback):
     assert_graded(GRADERS[exercise](STARTERS / f"{exercise}.php"), feedback)
 
 
-@pytest.mark.parametrize(
-    "exercise",
-    [
-        "02-export",
-        "06b-summary",
-        pytest.param("06-restock", marks=pytest.mark.repeat),
-        pytest.param("07-refund", marks=pytest.mark.repeat),
-    ],
-)
+@pytest.mark.repeat
+@pytest.mark.parametrize("exercise", GRADERS)
 def test_the_solution_passes(exercise):
-    """The solutions with SQL run on PostgreSQL here. CI runs them on MySQL."""
+    """The solutions with SQL run on PostgreSQL here."""
     assert_graded(GRADERS[exercise](variation(exercise)), "")
 
 
 @pytest.mark.parametrize("database", [MYSQL, MARIADB])
-@pytest.mark.parametrize("exercise", ["06-restock", "07-refund"])
+@pytest.mark.parametrize(
+    "exercise", [pytest.param("06-restock", marks=pytest.mark.repeat), "07-refund"]
+)
 def test_the_solution_passes_on_the_other_databases(exercise, database):
     assert_graded(GRADERS[exercise](variation(exercise), database=database), "")
 

@@ -66,6 +66,7 @@ def ignore_database_errors(me, product):
     return "ack"
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("job", [answer(), answer(down="raise"), retry_then(answer())])
 def test_correct_answers_pass(job):
     mark = ch06.restock(job)

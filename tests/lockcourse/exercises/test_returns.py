@@ -43,6 +43,11 @@ def edited(source, *edits):
     return source
 
 
+def test_the_solution_passes():
+    mark = returns_webhook(SOLUTION)
+    assert mark.solved, mark
+
+
 @pytest.mark.sample(1)
 @pytest.mark.parametrize("bug", DAMAGE)
 def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
@@ -51,11 +56,13 @@ def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
     assert not re.search("lock|commit|unique|idempot|atomic|stale", mark.sentence, re.IGNORECASE)
 
 
+@pytest.mark.repeat
 def test_a_lost_update_is_shown_without_a_harmless_redelivery():
     mark = returns_webhook(pull_request(redelivery_fixed=True, save_fixed=False, lock_fixed=False))
     assert DAMAGE["save_fixed"] in mark.sentence and "again" not in mark.sentence
 
 
+@pytest.mark.repeat
 def test_a_return_that_a_conflict_left_half_done_must_be_finished_later():
     mark = returns_webhook(commits_a_conflict)
     assert not mark.solved and "the shop now counts 9 instead of 11" in mark.sentence
@@ -77,6 +84,7 @@ def test_an_exception_in_an_undisturbed_delivery_is_reported():
     assert "ZeroDivisionError" in returns_webhook(lambda *_: 1 / 0).sentence
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("php", "mysql")
 def test_the_php_starter_fails_and_the_solution_passes():
     assert DAMAGE["redelivery_fixed"] in returns_webhook(STARTER, database="mysql").sentence
@@ -116,6 +124,7 @@ def test_the_php_starter_needs_all_three_fixes(bug, database):
     assert mark.solved == (bug is None) and DAMAGE.get(bug, "") in mark.sentence, mark
 
 
+@pytest.mark.repeat
 def test_the_starters_timeline_opens_on_the_second_refund():
     html = returns_webhook(pull_request())._repr_html_()
     assert "Step 15 repeats the refund of step 5." in html

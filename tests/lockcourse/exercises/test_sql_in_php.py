@@ -19,9 +19,11 @@ EXERCISES = {
     "08-cancel.php": (ch08.cancel_once, "failover breaks"),
 }
 NEEDS = {"mysql": ["mysql"], "postgresql": [], "mariadb": ["mariadb", "mysql"]}
+#: CI tests the other graders with Python answers.
+IN_CI = ("05b-transfer.php", "mysql")
 RUNS = [
     pytest.param(
-        name, database, marks=[pytest.mark.needs(*needs), *repeat_unless(database == "mysql")]
+        name, database, marks=[pytest.mark.needs(*needs), *repeat_unless((name, database) == IN_CI)]
     )
     for name in EXERCISES
     for database, needs in NEEDS.items()
@@ -57,6 +59,7 @@ def cash_in(opening, *, commit="$db->commit();"):
 BEGIN, LOCK = "$db->beginTransaction();", '$db->query("$read FOR UPDATE");'
 
 
+@pytest.mark.repeat
 def test_code_that_is_safe_only_on_postgresql_is_rejected():
     mark = ch05.cash_in_gift_card(cash_in(f"{BEGIN} $db->query($read); {LOCK}"))
     assert not mark.solved
