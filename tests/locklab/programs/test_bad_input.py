@@ -70,6 +70,7 @@ def test_a_script_that_never_connects_gets_a_hint(php):
     assert message.endswith("    all done")
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_a_scheduler_that_starts_late_need_not_connect(php):
     only_at_midnight = PRELUDE.replace("<?php", '<?php if (gmdate("Hi") !== "0000") exit;')
@@ -119,14 +120,14 @@ def test_the_time_limit_interrupts_a_busy_program(php, monkeypatch):
     ("code", "reason"),
     [
         (
+            "$redis->rawCommand('FT.SEARCH', 'x');",
+            'run "FT.SEARCH x".*does not support "FT.SEARCH"',
+        ),
+        (
             "$redis->setOption(Redis::OPT_READ_TIMEOUT, -1); $redis->subscribe(['a'], fn() => 0);",
             "wait for a Pub/Sub message",
         ),
         ("$redis->rawCommand('BZPOPMIN', 'x', 0);", '"BZPOPMIN .* blocks'),
-        (
-            "$redis->rawCommand('FT.SEARCH', 'x');",
-            'run "FT.SEARCH x".*does not support "FT.SEARCH"',
-        ),
     ],
 )
 def test_unmodelled_commands_are_reported(php, code, reason):

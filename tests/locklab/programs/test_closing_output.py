@@ -12,6 +12,7 @@ echo 'OK at ', microtime(true);
 """
 
 
+@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(

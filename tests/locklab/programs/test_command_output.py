@@ -77,6 +77,7 @@ def test_a_file_created_during_the_search_is_kept(run, monkeypatch, check, expec
     assert Path("report.md").read_text() == "my work"
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("suffix", SUFFIXES)
 def test_an_empty_file_becomes_a_report_that_is_replaced_and_then_removed(run, suffix):
     file = Path(f"report{suffix}")

@@ -141,7 +141,11 @@ def test_sighup_interrupts_once_and_never_under_nohup(inherited, expected):
     ("arguments", "code"),
     [
         (["--version"], 0),
-        (["explore", "--unprotected", "--workers=A", "--check=final:n=0", "--", *WORKER], 1),
+        pytest.param(
+            ["explore", "--unprotected", "--workers=A", "--check=final:n=0", "--", *WORKER],
+            1,
+            marks=pytest.mark.repeat(portable=True),
+        ),
     ],
 )
 def test_a_closed_pipe_keeps_the_exit_code_and_prints_no_traceback(arguments, code, monkeypatch):

@@ -65,6 +65,7 @@ def test_a_repeated_branch_is_undecided_until_its_risk_is_accepted(job, check):
     assert code == 0 and f"({RISK})" in report and "Warning" not in report
 
 
+@pytest.mark.repeat
 def test_the_json_has_the_repeated_write_and_its_schedule(job, check):
     job(REMIND)
     _, data = check("--json")
@@ -74,6 +75,7 @@ def test_the_json_has_the_repeated_write_and_its_schedule(job, check):
     assert write["source"][0]["code"] == "$redis->set('reminded', 'yes');"
 
 
+@pytest.mark.repeat
 def test_a_risk_that_matches_nothing_gets_a_warning(job, check):
     job(REMIND)
     options = "--accept", RISK, "--accept", "leftover:quota"
@@ -103,6 +105,7 @@ def charge(job, check, tmp_path):
     return run
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mysql")
 def test_a_charge_with_an_idempotency_key_passes_with_a_warning(charge):
     code, report = charge("$post('order-7');")
@@ -123,6 +126,7 @@ def test_a_charge_is_exempt_only_if_its_key_discards_the_repeat(charge, call, co
     assert actual == code and phrase in report, report
 
 
+@pytest.mark.repeat
 def test_a_wrong_total_is_undecided_until_the_output_is_called_a_log_or_a_result(job, check):
     job("""if ($name === 'B') { exit('total ' . array_sum($redis->mGet(['a', 'b']))); }
         $redis->decrBy('a', 10); $redis->incrBy('b', 10);""")
@@ -132,13 +136,14 @@ def test_a_wrong_total_is_undecided_until_the_output_is_called_a_log_or_a_result
     assert check("--set=a=100", "--output=compare")[0] == 1
 
 
+@pytest.mark.repeat
 def test_workers_that_divide_a_batch_may_print_other_counts(job, check):
     job("""$ship = fn ($order) => (int) ($redis->getSet($order, 'shipped') === 'paid');
         echo 'shipped ', $ship('order:1') + $ship('order:2'), ' orders';""")
     assert check("--set=order:1=paid", "--set=order:2=paid")[0] == 0
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("as_text", "arguments"),
     [
@@ -158,6 +163,7 @@ def test_assert_holds_accepts_a_risk(job, as_text, arguments, accept):
     assert list(map(str, result.accepted)) == [RISK]
 
 
+@pytest.mark.repeat
 def test_the_first_report_prints_a_command_that_passes(job, capsys):
     job(f"$redis->rPush('audit_log', 'begin'); {REMIND} $redis->rPush('audit_log', 'end');")
     assert main(["explore", "php worker.php", "--pauses=0"]) == 2

@@ -60,6 +60,7 @@ def test_the_invariant_determines_the_exit_code(explored, monkeypatch):
     assert {rule: explored("--check", rule)[1] for rule in EXIT_CODES} == EXIT_CODES
 
 
+@pytest.mark.repeat
 def test_the_default_invariant_is_serializability(explored, php):
     php('$redis->set("stock", $redis->get("stock") - 1);')
     output, code = explored()
@@ -102,6 +103,7 @@ FOR_EVER = '$redis->set("seen", time()); if (!$redis->setNx("lock", $name)) exit
 ONLY_IN_CODE = 'if ($redis->incr("turn") > 1 && time() < 1767225620) exit(0);' + SECTION
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("code", "reason"),
     [
@@ -145,6 +147,7 @@ def test_time_advances_past_a_lease_expiry_stored_in_a_value(explored, php, code
 ANOTHER_KEY = '$redis->set("visits", 1, ["px" => 50]);'
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("code", "more", "output"),
     [
@@ -214,6 +217,7 @@ $redis->decr("stock");
 """
 
 
+@pytest.mark.repeat
 def test_an_unsimulated_database_is_undecided(explored, php, tmp_path):
     """The database is not reset, so each run sees the writes of earlier runs."""
     php(HOLDS_IN_REDIS % "")
@@ -227,6 +231,7 @@ def test_an_unsimulated_database_is_undecided(explored, php, tmp_path):
     assert names in output.out and "--sql schema.sql. The program must" in output.out and code == 1
 
 
+@pytest.mark.sample(1)
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize("way", ["unix", "tcp"])
 def test_an_allowed_server_is_undecided_even_if_used_last(explored, php, tmp_path, way):
@@ -269,6 +274,7 @@ def test_real_databases_are_blocked(explored, php, tmp_path):
     assert code == 2
 
 
+@pytest.mark.repeat
 def test_spaces_around_an_equals_sign_are_ignored(explored):
     """A trailing space would change the key, and a leading one would make DECR fail."""
     found, code = explored("--set", "stock = 7", "--check", "final: stock = 5", "--pauses", "0")
@@ -290,6 +296,7 @@ echo "labkit: leave\\n";
 """
 
 
+@pytest.mark.repeat
 def test_a_worker_can_start_after_another_workers_lease_expires(explored, php):
     """B abandons the lock if it read the clock before the pause, but not if it starts after it."""
     php(ONE_TRY)

@@ -31,7 +31,7 @@ def warm(lab):
     lab.redis.set("entry", "on", ex=60)
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("setup", [warm, cold])
 def test_more_reads_of_a_constant_entry_cost_no_more_runs(php, setup):
     few, many = (check(php(REMEMBER + READ * n + SAFE + READ), setup) for n in (1, 5))
@@ -72,13 +72,14 @@ LOOK_ALIKES = {
 }
 
 
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("program", LOOK_ALIKES)
 def test_an_entry_whose_expiry_matters_still_expires(php, program):
     result = check(php(REMEMBER + LOOK_ALIKES[program]), warm)
     assert result.verdict == "violated" and result.without_pauses.holds
 
 
+@pytest.mark.repeat
 def test_an_entry_still_expires_if_its_miss_matters_only_for_a_while(php):
     code = f"""$is_due = false;
         remember(function () use (&$is_due) {{ $is_due = true; return "on"; }});
@@ -94,6 +95,7 @@ def test_an_entry_stays_constant_beside_a_stored_time(php):
     assert result.verdict == "holds within bounds" and result.constant_entries == ("entry",)
 
 
+@pytest.mark.repeat
 def test_a_constant_entry_outlives_a_pause_that_ends_later(php):
     lease = f'if ($redis->set("lock", $name, ["nx", "ex" => 90])) {{ {SAFE} }}'
     result = check(php(REMEMBER + READ + lease + READ * 3), warm)

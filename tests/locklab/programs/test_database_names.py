@@ -41,11 +41,14 @@ def report(typed, tmp_path):  # noqa: F811
     return run
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("dialect", DIALECTS)
 def test_a_second_database_is_undecided(dialect, report):
     assert BOTH in report(dialect, f'connect("shop").{ADD}; connect("ledger").{ADD}')
 
 
+@pytest.mark.repeat(portable=True)
 @pytest.mark.parametrize("dialect", DIALECTS)
 def test_an_own_name_and_a_look_at_the_catalog_are_one_database(dialect, report):
     system, query = {

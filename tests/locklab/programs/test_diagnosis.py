@@ -74,6 +74,7 @@ duplicate = check_then("SELECT id FROM item WHERE name = 'c'", [], INSERT)
 over_quota = check_then("SELECT count(*) FROM item", [(2,)], INSERT)
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("worker", "schedule", "check", "anomaly", "steps", "advice"),
     [
@@ -202,6 +203,7 @@ FIXES = {
 }
 
 
+@pytest.mark.sample(4)
 @pytest.mark.parametrize(("worker", "advice"), FIXES.values(), ids=FIXES)
 def test_the_fix_follows_from_what_a_serial_run_does(worker, advice):
     found = explore(worker, check=serializable, setup=shop, first=True)
@@ -225,6 +227,7 @@ def test_no_script_is_suggested_for_a_serialized_value():
     assert (found.anomaly, found.advice) == ("lost update", Advice.CHECKLIST)
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("order", "lines", "is_blamed"),
     [

@@ -68,6 +68,7 @@ def test_an_expired_lease_breaks_mutual_exclusion_in_every_library(script, tmp_p
     assert "token-A-1" in trace.steps[schedule.count("A") - 1].command
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("node")
 @pytest.mark.needs("virtual-time")
 def test_a_lost_reply_resets_the_connection_after_unrelated_timers_fire(tmp_path):
@@ -195,6 +196,7 @@ def waits(me):
         me.sleep(6)
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_an_asyncio_worker_matches_its_synchronous_version():
     """It sleeps equally long, and a pause before a command does not trigger its 5 s timeout."""

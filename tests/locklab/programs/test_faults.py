@@ -33,6 +33,7 @@ $redis->get("lock");
 virtual_time = pytest.mark.needs("virtual-time")
 
 
+@pytest.mark.sample(1)
 @virtual_time
 @pytest.mark.parametrize(("schedule", "found"), [("A? t A", '"A"'), ("A~ t A", "(nil)")])
 def test_a_lost_reply_causes_a_client_timeout(php, schedule, found):
@@ -233,6 +234,7 @@ def test_a_program_that_times_out_while_suspended_is_restarted(php, impatient):
         assert [execution.make(Move("", "A")).reply for _ in range(2)] == ["OK", '"A"']
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("unix_socket", [False, True])
 def test_a_timeout_just_before_the_reply_is_not_blamed_on_the_program(
     php, monkeypatch, impatient, unix_socket
@@ -272,6 +274,7 @@ def test_a_disturbed_program_is_restarted_but_not_forever(
     assert ("has been disturbed" in str(result)) != is_checked
 
 
+@pytest.mark.repeat
 @virtual_time
 def test_a_program_that_waits_for_the_sandbox_is_not_yet_blocked(php, monkeypatch, tmp_path):
     """Its timeout is visible only once it waits for the reply, however slow the sandbox is."""
@@ -301,6 +304,7 @@ def test_a_program_may_leave_a_reply_unread_on_purpose(php):
     assert replay(php(code, "", real_time=True), "A", workers="A").steps[0].reply == "1"
 
 
+@pytest.mark.repeat
 def test_a_replay_starts_each_program_once(php, tmp_path):
     """Startup dominates the cost of a run. Node, for example, takes a second."""
     started = tmp_path / "started.log"

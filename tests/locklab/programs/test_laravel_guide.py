@@ -84,7 +84,7 @@ def run_phpunit(shop, locklab_folder):
     )
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize("name", SEARCHES)
 def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_on_path):
@@ -199,6 +199,7 @@ def test_the_ci_step_is_the_search_that_passes(tmp_path):
     assert printed.splitlines() == [*variables, *arguments]
 
 
+@pytest.mark.sample(2)
 @pytest.mark.needs("phpunit")
 @pytest.mark.parametrize(
     ("exit_code", "message"),

@@ -92,6 +92,7 @@ def test_the_default_connection_is_kept_if_it_speaks_the_protocol(
     assert find_connection(["php", "job.php"], {}, protocol, run_in_sandbox) == Connection()
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_the_setup_and_the_workers_use_that_connection(shop):
     (shop / ".env").write_text("DB_CONNECTION=main\n")
@@ -102,6 +103,7 @@ def test_the_setup_and_the_workers_use_that_connection(shop):
     assert "PASSED" in report and "READ COMMITTED" in report, report
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_request_that_uses_only_another_database_is_undecided(shop):
     (shop / "schema.sql").write_text("CREATE TABLE seats (id SERIAL PRIMARY KEY, seat INT);")
@@ -115,6 +117,7 @@ def test_a_request_that_uses_only_another_database_is_undecided(shop):
     ), report
 
 
+@pytest.mark.repeat
 def test_an_email_of_a_scheduled_command_is_captured_and_no_cache_file_changes(shop):
     define(shop, RACE % SEND, "$schedule->command('work');")
     subprocess.run(["php", "artisan", "--version"], check=True, capture_output=True)

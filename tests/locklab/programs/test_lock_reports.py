@@ -35,21 +35,14 @@ class Job { function release($seconds) {} }
 needs_libraries = pytest.mark.needs("current-php", "virtual-time")
 
 
+@pytest.mark.repeat
 @needs_libraries
 @pytest.mark.parametrize(
     "code",
     [
         pytest.param(LARAVEL + WITHOUT_OVERLAPPING, id="WithoutOverlapping"),
-        pytest.param(
-            LARAVEL + "$cache->lock('k', 60)->block(2, $work);",
-            id="block",
-            marks=pytest.mark.repeat,
-        ),
-        pytest.param(
-            SYMFONY + RENEWING,
-            id="Symfony",
-            marks=pytest.mark.repeat,
-        ),
+        pytest.param(LARAVEL + "$cache->lock('k', 60)->block(2, $work);", id="block"),
+        pytest.param(SYMFONY + RENEWING, id="Symfony"),
     ],
 )
 def test_the_libraries_locks_hold(current_php_on_path, php, code):
@@ -71,6 +64,7 @@ def test_symfonys_own_precautions_are_no_mistake(current_php_on_path, php, sched
     assert trace.complete and not (trace.broken or trace.doubt), trace
 
 
+@pytest.mark.repeat
 @needs_libraries
 def test_a_swallowed_timeout_is_named(current_php_on_path, php):
     code = "try { $cache->lock('k', 60)->get() or exit; } catch (RedisException) {} $work();"
@@ -93,6 +87,7 @@ with client.lock("k", timeout=30, blocking=False):
     assert result.verdict is Verdict.HOLDS, result
 
 
+@pytest.mark.repeat
 @needs_libraries
 def test_work_that_outlasts_the_ttl_never_passes_and_is_named(current_php_on_path, php):
     worker = php(SYMFONY + "$n = $redis->get('n'); sleep(90); $redis->set('n', $n + 1);")
@@ -102,6 +97,7 @@ def test_work_that_outlasts_the_ttl_never_passes_and_is_named(current_php_on_pat
     assert found.anomaly == "expired lease" and "expires without any stall" in found.lock
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_the_command_shows_an_acquisition_that_is_not_atomic(php, tmp_path, capsys, monkeypatch):
     monkeypatch.setattr("locklab.command.explore.LOCK_REVIEW_MIN_S", 200)
@@ -112,6 +108,7 @@ def test_the_command_shows_an_acquisition_that_is_not_atomic(php, tmp_path, caps
     assert second_line.startswith("Mistake in the lock: the acquisition is not atomic")
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_a_path_without_the_release_is_undecided_and_shown_with_its_source(php, tmp_path, capsys):
     php("""$redis->set('k', $name, ['nx', 'ex' => 9]) or exit;

@@ -85,7 +85,7 @@ def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, ph
     assert code == 0, fixed.out
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_the_guides_python_function_passes_only_with_its_second_check():
     [source], results = blocks("python"), []
     buggy = source.replace('        if client.get("rates") is None', "        if True")

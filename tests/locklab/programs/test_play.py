@@ -86,6 +86,7 @@ def sell(me):
     me.redis.incr("sold")
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("php")
 def test_a_win_of_sell_php_replays_as_the_same_failure(typed):  # noqa: F811
     shutil.copy(ROOT / "examples/php/sell.php", ".")
@@ -222,6 +223,8 @@ def retry(me):
         me.redis.incr("n")
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("worker", "options", "reason", "exit_code"),
     [
@@ -240,6 +243,7 @@ def test_without_a_page_it_says_why_and_keeps_the_exit_code(
     assert not Path("play.html").exists()  # It would pass for the page of this run.
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("php")
 def test_a_late_start_gives_no_page(typed, php):  # noqa: F811
     php('$now = time(); $redis->set("lock", 1, ["px" => 5000]); $redis->set("seen", $now);')

@@ -112,6 +112,7 @@ def test_the_commit_that_a_read_missed_is_named_and_never_folded(clear, fill, op
     assert essential_steps(trace, operations(trace), [], {2, 5}) == {7}
 
 
+@pytest.mark.sample(1)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "before, is_outside", [([], True), (["BEGIN"], False), (["BEGIN", "COMMIT"], True)]

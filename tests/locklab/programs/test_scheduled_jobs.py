@@ -73,7 +73,7 @@ def report(typed, tmp_path):  # noqa: F811
 @pytest.mark.parametrize("language", ["php", pytest.param("python", marks=pytest.mark.repeat)])
 @pytest.mark.parametrize(
     "name",
-    [pytest.param(n, marks=repeat_unless(n in ("released-lock", "hour"))) for n in DESIGNS],
+    [pytest.param(n, marks=repeat_unless(n == "released-lock")) for n in DESIGNS],
 )
 def test_a_design_gets_its_verdict_cause_and_fix(name, language, report):
     php, python, expected = DESIGNS[name]
@@ -92,7 +92,8 @@ def test_a_request_needs_the_marker_only_if_it_differs_between_the_servers(repor
     assert advised.startswith("FAILED: B repeated"), advised
 
 
-@pytest.mark.parametrize("is_released", [False, pytest.param(True, marks=pytest.mark.repeat)])
+@pytest.mark.repeat
+@pytest.mark.parametrize("is_released", [False, True])
 def test_correct_lock_advises_removing_the_time_only_from_a_released_key(is_released, report):
     release = "$redis->del($key);" * is_released
     job = f"if ($claim($key = date('YmdHi'), 3600)) {{ $redis->get('report'); send(); {release} }}"

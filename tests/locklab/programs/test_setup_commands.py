@@ -98,6 +98,7 @@ def test_failed_setup_shows_its_output(tmp_path):
     assert "no such seeder" in result["error"]
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_work_that_the_setup_schedules_for_later_is_reported(tmp_path):
     worker = "$r->incr('runs'); if ($r->get('due') < time()) $r->set('n', $r->get('n') + 1);"
@@ -112,6 +113,7 @@ def test_malformed_batch_is_reported_as_an_error_of_the_setup(tmp_path):
     assert "php setup.php, cannot continue. Its SQL is malformed at line 1" in result["error"]
 
 
+@pytest.mark.repeat
 @needs_seccomp
 def test_setup_changes_only_its_own_sqlite_databases(tmp_path):
     file = tmp_path / "real"

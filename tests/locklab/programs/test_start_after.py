@@ -35,6 +35,7 @@ def program(php):
     return arguments
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("check", [serializable, serializable_outcome], ids=["data", "outcome"])
 def test_an_order_that_may_be_impossible_excuses_nothing(program, check):
     result = explore(**program(RECORDED_TWICE, []), check=check, pauses=0)

@@ -20,7 +20,7 @@ def albums(lab):
     )
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("age", "pauses", "warning"),
     [
@@ -88,9 +88,8 @@ def lost_update(key):
     return f'$redis->hSet("{key}", "n", $redis->hGet("{key}", "n") + 1);'
 
 
-@pytest.mark.parametrize(
-    "key", ["repair_jobs", pytest.param("price_cache", marks=pytest.mark.repeat)]
-)
+@pytest.mark.repeat
+@pytest.mark.parametrize("key", ["repair_jobs", "price_cache"])
 def test_a_name_does_not_hide_a_timed_write(php, key):
     def setup(lab):
         lab.redis.set("expires_at", START_S + 3_600)

@@ -28,6 +28,7 @@ def test_overwriting_an_unseen_change_is_undecided_until_it_is_accepted(check):
     assert check(UPDATE, accept="overwrite:settings").verdict == "holds within bounds"
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "code",
     [

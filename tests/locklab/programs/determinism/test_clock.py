@@ -192,6 +192,7 @@ def compute():
     return stored
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("work", "elapsed_ns"),
     [

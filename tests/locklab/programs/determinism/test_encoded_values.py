@@ -139,7 +139,7 @@ if (json_decode($redis->get($name))->seal !== $redis->get("seal:$name")) exit(1)
 @pytest.mark.parametrize(
     ("amount", "verdict"),
     [
-        ("$redis->incr('n')", Verdict.HOLDS),
+        pytest.param("$redis->incr('n')", Verdict.HOLDS, marks=pytest.mark.repeat),
         ("[$redis->incr('n'), $redis->get('n')][1]", Verdict.VIOLATED),
     ],
 )

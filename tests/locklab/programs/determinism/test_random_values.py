@@ -257,6 +257,7 @@ $redis->set(%s, base64_encode(json_encode(["count" => $count + 1, "other" => %s]
 """
 
 
+@pytest.mark.sample(2)
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize(
     "other",
@@ -268,6 +269,7 @@ def test_a_lost_update_inside_an_encoded_value_is_found(php, other, key, verdict
     assert explore(worker, check=serializable, pauses=0).verdict == verdict
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_a_retry_may_put_another_seeded_token_beside_an_encoded_timestamp(php):
     worker = php("""
@@ -315,6 +317,7 @@ def test_a_lost_update_beside_a_uuid_in_binary_data_is_found(php):
     assert explore(php(UUID + code, seed=None), check=serializable, pauses=0).verdict == "violated"
 
 
+@pytest.mark.repeat
 def test_a_binary_value_can_be_ignored(php):
     worker = php('$redis->incr("n"); $redis->set("blob", pack("J", 7) . random_bytes(16));')
     assert_holds(worker, check=serializable.ignoring("blob"), pauses=0)

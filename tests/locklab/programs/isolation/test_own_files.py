@@ -88,6 +88,7 @@ def test_no_other_name_leads_to_a_users_file(code):
     assert contents().items() >= before.items()
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "name",
     [
@@ -157,6 +158,7 @@ def test_a_cache_folder_can_be_cleared():
     assert contents() == {"var": None}
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     "code",
     [

@@ -37,6 +37,7 @@ replay(worker, "A", workers="A")
 """
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", ["SIGKILL", "SIGHUP"])
 def test_a_killed_checker_leaves_no_processes_or_files(name):

@@ -89,7 +89,7 @@ def test_endpoints_are_normalized():
     assert list(map(str, parsed)) == ["pay.test:443", "[2001:db8::2]:1", "192.0.2.2:2"]
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @needs_seccomp
 @pytest.mark.slow
 @pytest.mark.needs("netns")
@@ -112,7 +112,7 @@ def test_another_host_is_blocked_unless_host_and_port_are_allowed(tmp_path, code
     assert "--allow-connect" in result["reason"]
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @needs_seccomp
 @pytest.mark.needs("netns")
 @pytest.mark.parametrize(

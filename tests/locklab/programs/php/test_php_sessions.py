@@ -36,7 +36,7 @@ def explore(folder, worker, *options, setup=SAVE):
     return result.returncode, " ".join((result.stdout + result.stderr).split())
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("seed", ["0", "none"])
 def test_new_sessions_pass_and_are_removed(tmp_path, seed):
     code, report = explore(tmp_path, "session_start(); session_regenerate_id();", "--seed", seed)
@@ -61,6 +61,7 @@ def test_a_shared_session_is_undecided(tmp_path, setup, worker, remaining):
     assert len(list(tmp_path.glob("sessions/*"))) == remaining
 
 
+@pytest.mark.repeat
 def test_programs_with_the_same_seed_get_different_ids(tmp_path):
     (tmp_path / "sessions").mkdir()
     (tmp_path / "worker.php").write_text(HEADER + SAVE + "$redis->incr('n');")

@@ -70,7 +70,7 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
     assert code == 0, output
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
     output, code = explored(READ_THEN_WRITE % "", "--trace", prelude=prelude)
@@ -83,6 +83,7 @@ def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
     assert "no failing schedule among 24 " in output and code == 0
 
 
+@pytest.mark.repeat
 def test_a_statement_that_reads_the_clock_can_block_on_a_row_lock(explored):
     """The server acknowledges the clock setting at once, but the statement waits for the row."""
     code = """$db->beginTransaction();
@@ -106,6 +107,7 @@ def test_using_another_database_is_undecided(explored):
     assert "has never sent a statement to the database of --sql" in output and code == 2
 
 
+@pytest.mark.repeat
 def test_an_invariant_can_be_a_sql_query(explored):
     rule = "SELECT * FROM account WHERE balance > 40"
     output, code = explored(READ_THEN_WRITE % "", "--check", rule, "--trace")
@@ -206,6 +208,7 @@ $left = $db->query("{LOOK}")->fetch_row()[0] - 30;
 """
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(("level", "exit_code"), [("REPEATABLE READ", 1), ("READ COMMITTED", 0)])
 def test_a_session_honours_its_isolation_level_with_autocommit_off(explored, level, exit_code):
     """Only at READ COMMITTED does the second SELECT see what was committed since the first."""
@@ -294,6 +297,7 @@ def test_a_lease_on_the_database_clock_expires_during_a_pause(explored, tmp_path
     assert "no failing schedule among" in output and code == 0, output
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(("move", "left"), [("A?", 70), ("A~", 100), ("A!", 100)])
 def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
     worker = php(LOCKED, PDO, database="db")
@@ -419,7 +423,7 @@ MISSING = (
 )
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 @pytest.mark.parametrize(
     ("statements", "level"),
