@@ -24,6 +24,7 @@ def test_the_audit_page_is_up_to_date():
     )
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("library", LIBRARIES, ids=lambda library: library.name)
 def test_each_library_completes_its_work_without_errors(library):

@@ -31,7 +31,7 @@ MUTANTS = [
 ]
 
 
-@pytest.mark.sample(4)
+@pytest.mark.sample(2)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", NAMES)
 def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
@@ -40,7 +40,7 @@ def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
     assert str(result.counterexample.schedule) == CASES[name].counterexample
 
 
-@pytest.mark.sample(4)
+@pytest.mark.sample(2)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", NAMES)
 def test_fixed_worker_holds_without_vacuity(name):
@@ -51,7 +51,7 @@ def test_fixed_worker_holds_without_vacuity(name):
     assert result.worked > 0
 
 
-@pytest.mark.sample(6)
+@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "mutant"), MUTANTS)
 def test_every_mutant_is_caught_by_its_case(name, mutant):

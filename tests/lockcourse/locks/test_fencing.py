@@ -238,6 +238,7 @@ RULES = [
 ]
 
 
+@pytest.mark.repeat
 def test_a_fenced_row_rejects_stale_writes():
     found = explore(writer(), check=RULES, setup=a_row, pauses=2, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
@@ -341,6 +342,7 @@ def test_work_continues_only_while_the_lease_is_held():
     assert all(found.dangers.values())
 
 
+@pytest.mark.repeat
 def test_a_holder_that_compensates_after_the_loss_is_caught():
     found = explore(working(2, stops=False), check=nothing_after_loss, pauses=2)
     assert (

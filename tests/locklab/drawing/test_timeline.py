@@ -39,6 +39,7 @@ def with_class(picture, *classes):
 # -- Properties of every timeline ------------------------------------------------------------------
 
 
+@pytest.mark.sample(2)
 def test_the_svg_has_an_accessible_name_and_description(trace):
     picture = timeline(trace)
     root = ET.fromstring(picture.svg)
@@ -50,6 +51,7 @@ def test_the_svg_has_an_accessible_name_and_description(trace):
     assert trace.spoken.replace("\x01", "\\x01") == steps
 
 
+@pytest.mark.sample(4)
 def test_every_step_shows_its_label_and_command(trace):
     root = ET.fromstring(timeline(trace).svg)
     moves = [e.text for e in with_class(root, "move")]
@@ -60,15 +62,18 @@ def test_every_step_shows_its_label_and_command(trace):
             assert step.command.replace("\x01", "\\x01") in hints
 
 
+@pytest.mark.sample(2)
 def test_numbers_have_at_most_one_decimal(trace):
     body = timeline(trace).svg.split("</style>")[1].split("<text")[0]
     assert not re.search(r"\d\.\d\d", body)
 
 
+@pytest.mark.sample(2)
 def test_rendering_is_deterministic(trace):
     assert timeline(trace).svg == timeline(trace).svg
 
 
+@pytest.mark.sample(7)
 def test_labels_do_not_overlap(trace):
     for one, other in combinations(list(_boxes(ET.fromstring(timeline(trace).svg))), 2):
         apart = one[2] <= other[0] or other[2] <= one[0] or one[3] <= other[1] or other[3] <= one[1]
@@ -86,6 +91,7 @@ def _boxes(root):
         yield left, y - size * 0.72, left + width, y + 1, text.text
 
 
+@pytest.mark.sample(7)
 def test_labels_stay_inside_the_viewbox(trace):
     root = ET.fromstring(timeline(trace).svg)
     _, _, width, height = map(float, root.get("viewBox").split())

@@ -189,6 +189,7 @@ def test_hidden_state_is_reported_as_nondeterminism():
     refused(NondeterminismError, r"0 so far[\s\S]*SET runs 1", counts)
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     "tells",
     [
@@ -302,6 +303,7 @@ def test_an_exception_in_a_check_is_reported_with_the_outcomes():
     assert isinstance(error.__cause__, AttributeError)
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("answer", [True, False, 0, [], "".join])
 def test_a_check_must_return_none_or_a_string(answer):
     refused(
@@ -353,7 +355,7 @@ many = counting(40)
         ({"states_max": 100}, "states_max=100 was reached"),
         ({"states_max": 0}, "states_max=0 was reached"),
         ({"seconds_max": 0}, "seconds_max=0 was reached"),
-        ({"moves_max": 79}, "moves_max=79"),
+        pytest.param({"moves_max": 79}, "moves_max=79", marks=pytest.mark.repeat),
         ({"moves_max": 0}, "moves_max=0"),
     ],
 )
@@ -452,6 +454,7 @@ def test_unsupported_blocking_commands_are_rejected_by_name(words):
     refused(NotModelled, f"{words[0]} blocks the connection", sends(*words))
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "words",
     [
@@ -699,13 +702,13 @@ def test_ctrl_c_inside_a_worker_stops_the_search():
     assert "gave up" in out and "no failing schedule before the search stopped" in out
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_ctrl_c_between_steps_prints_a_partial_result():
     out = interrupted("check")
     assert "gave up" in out and "no failing schedule " in out
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_ctrl_c_keeps_a_known_counterexample():
     out = interrupted("later", limited=1)  # at step 5; the violation is at step 3
     assert "violated, before any schedule was complete" in out

@@ -23,7 +23,7 @@ from tests.locklab.engine.brute import (
     enumerate_all,
 )
 
-pytestmark = [pytest.mark.slow, pytest.mark.sample(6)]
+pytestmark = [pytest.mark.slow, pytest.mark.sample(3)]
 
 keys = st.sampled_from(KEYS)
 ttls = st.sampled_from([50, 100])
@@ -142,6 +142,7 @@ def _record_coverage(case, result):
     seen["both inside"] += bool(result.counterexample) and "both in" in result.counterexample.reason
 
 
+@pytest.mark.repeat
 def test_exploration_agrees_with_brute_force_on_generated_programs():
     """Compare the counts of all, violating and truncated schedules, and the counterexample."""
     seen.clear()

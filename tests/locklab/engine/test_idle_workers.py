@@ -118,12 +118,14 @@ def test_workers_end_idle_and_their_jobs_are_interleaved(pop):
     assert racy.counterexample.trace.steps[-1].notes[-2:] == ("A ended idle", "B ended idle")
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("pop", [blocking_pop(1), *slow(sleeping_pop, blocking_pop(0))])
 def test_a_job_that_a_request_dispatches_is_run(pop):
     workers = {"A": queue_worker(pop=pop), "B": Program(lambda me: me.redis.rpush("jobs", 5))}
     assert search(workers, jobs=(), check=[serializable_outcome, balance_is(5)]).verdict == HOLDS
 
 
+@pytest.mark.repeat
 def test_a_job_that_another_queue_worker_dispatches_is_run():
     def pop_order(me):
         return me.redis.lpop("jobs") or time.sleep(3)
@@ -153,6 +155,7 @@ def test_a_delayed_job_is_run(delay_s):
     assert search(worker, check=[serializable_outcome, balance_is(10)], **options).verdict == HOLDS
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("bounds", [{"faults": "A!"}, *slow({"pauses": 1})])
 def test_a_job_is_delivered_again_after_its_visibility_timeout(bounds):
     worker = queue_worker(add_and_acknowledge, pop_due)
@@ -266,6 +269,7 @@ def test_a_value_that_is_kept_between_jobs_does_not_count_as_serial():
     assert "balance is 30 at the end" in search(workers).counterexample.reason
 
 
+@pytest.mark.repeat
 def test_jobs_that_overtake_each_other_raise_the_job_order_doubt():
     worker = queue_worker(lambda me, job: me.redis.set("price", job))
     assert search(worker).cause.reason is Reason.JOB_ORDER_DIFFERS

@@ -267,6 +267,8 @@ def test_the_buggy_worker_gives_the_shortest_counterexample(case):
     assert str(found.counterexample.schedule) == case.schedule
     assert found.counterexample.reason == case.sentence
     assert 0 < found.violating < found.schedules
+    name = next(name for name, other in CASES.items() if other is case)
+    assert found.counterexample.trace.call.endswith(f"check=labkit.{name})")
 
 
 @pytest.mark.slow(portable=True)
@@ -279,13 +281,9 @@ def test_the_correct_worker_passes_and_does_its_work(case):
         assert found.worked == found.schedules
 
 
-@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_an_invariant_has_a_description_and_an_identifier(case):
+def test_an_invariant_has_a_description(case):
     assert re.fullmatch(r"[A-Z][^.]+", str(case.rule))
-    found = explore(case.breaker, check=case.rule, **case.bounds)
-    name = next(name for name, other in CASES.items() if other is case)
-    assert found.counterexample.trace.call.endswith(f"check=labkit.{name})")
 
 
 # -- False negatives and false positives -----------------------------------------------------------
@@ -316,6 +314,8 @@ def watched(me):
             return "conflict"
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     "writer", [read_and_write, increment, overwrite_in_a_transaction, increment_in_a_script]
 )

@@ -128,6 +128,7 @@ def assert_changes_verdict(program, english, spanish, without_guess, with_guess)
     assert "Because of" not in str(plain)
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("program", "english", "spanish", "without_guess"),
     [

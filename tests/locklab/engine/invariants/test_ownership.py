@@ -82,7 +82,7 @@ def reads_the_token_from_the_lock(me):
         (reads_the_token_from_the_lock, False),
     ],
 )
-@pytest.mark.parametrize("pauses", [0, 1])
+@pytest.mark.parametrize("pauses", [0, pytest.param(1, marks=pytest.mark.repeat)])
 def test_a_delegate_with_the_token_may_release_the_lock(work, holds, pauses):
     found = judged({"A": dispatching(), "B": work}, pauses=pauses)
     assert found == "holds within bounds" if holds else found.endswith("a lock held by A"), found
@@ -198,6 +198,7 @@ def everybody_out(me):
     me.redis.delete("places")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("keeps", [own_field, guarded_field, guarded_member, own_score])
 def test_a_worker_may_release_its_own_field_or_member(keeps):
     assert judged(keeps) == "holds within bounds"

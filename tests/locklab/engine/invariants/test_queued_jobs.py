@@ -45,6 +45,8 @@ ONCE = "set lock:export a nx ex 30"
 PUSH = "rpush queues:mail job"
 
 
+@pytest.mark.sample(2)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     "commands",
     [
@@ -94,6 +96,8 @@ NOT_WORK = {
 }
 
 
+@pytest.mark.sample(7)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", NOT_WORK)
 def test_other_writes_to_a_queue_are_no_evidence(name):
     result = run(*NOT_WORK[name])

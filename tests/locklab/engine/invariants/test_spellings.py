@@ -14,6 +14,7 @@ from locklab.command.report.diagnosis import diagnose
 from locklab.drawing.damage import find_damage
 from locklab.drawing.story import Story
 from locklab.stores import sqlite
+from tests.tiers import repeat_unless
 
 BUG, OK = "violated", "holds within bounds"
 LOST, STUCK = "possible_lost_update", "possible_self_deadlock"
@@ -155,11 +156,12 @@ PROGRAMS = {
     ("final:c=2", OK): ["INCR c", "SELECT 3 | INCR c;"],
     ("final:c=2", BUG): ["SELECT 3 | SET c 1", "INCR c | SELECT 3 | SET c 1"],
 }
+#: CI runs the first program for each invariant and verdict, and every fifth one after it.
 ROWS = [
-    (check, program, expected)
+    pytest.param(check, program, expected, marks=repeat_unless(index % 5 == 0))
     for (checks, expected), programs in PROGRAMS.items()
     for check in checks.split()
-    for program in programs
+    for index, program in enumerate(programs)
 ]
 
 
@@ -173,6 +175,8 @@ def fills(read, write):
     return lambda me: (send(me.redis, read) or send(me.redis, write)) and None
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("read", "write"),
     [
@@ -209,6 +213,8 @@ def test_a_read_whose_reply_is_lost_cannot_be_stale(read):
     assert verdict("no-lost-update", workers, faults="?") == OK
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("read", "write"),
     [
@@ -264,9 +270,11 @@ def guarded(acquire, is_buggy):
     return worker
 
 
-ABOUT_THE_WORK = sorted(INVARIANTS.keys() - {check.partition(":")[0] for check, _, _ in ROWS})
+ABOUT_KEYS = {check.partition(":")[0] for checks, _ in PROGRAMS for check in checks.split()}
+ABOUT_THE_WORK = sorted(INVARIANTS.keys() - ABOUT_KEYS)
 
 
+@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("check", [*ABOUT_THE_WORK, "at-most:1,given-back"])
 @pytest.mark.parametrize("acquire", [pytest.param(f"{NX};", marks=pytest.mark.repeat), LUA_GET])
@@ -274,6 +282,8 @@ def test_every_other_invariant(check, acquire):
     assert [verdict(check, guarded(acquire, is_buggy)) for is_buggy in (True, False)] == [BUG, OK]
 
 
+@pytest.mark.sample(3)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("program", OVERWRITES)
 def test_a_picture_marks_the_overwrite(program):
     schedule = "A B " * (program.count("|") + 1 - program.count("SELECT"))

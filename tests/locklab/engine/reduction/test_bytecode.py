@@ -33,7 +33,15 @@ def polling_worker(me):
 
 
 @pytest.mark.slow(portable=True)
-@pytest.mark.parametrize(("pauses", "faults"), [(0, ""), (1, ""), (0, "!"), (1, "?")])
+@pytest.mark.parametrize(
+    ("pauses", "faults"),
+    [
+        pytest.param(0, "", marks=pytest.mark.repeat),
+        (1, ""),
+        pytest.param(0, "!", marks=pytest.mark.repeat),
+        pytest.param(1, "?", marks=pytest.mark.repeat),
+    ],
+)
 def test_an_unknown_python_gives_the_same_result(monkeypatch, pauses, faults):
     def outcome():
         result = explore(

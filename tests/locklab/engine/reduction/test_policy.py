@@ -131,6 +131,7 @@ def explore_with_writer(worker, **options):
     return explore(workers, check=out_is_not_one, **options)
 
 
+@pytest.mark.sample(4)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     "worker",

@@ -426,7 +426,7 @@ def with_a_lock(me):
         lock.release()
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("faults", ["", "!", "?"])
 @pytest.mark.parametrize("worker", [until, with_a_lock], ids=lambda one: one.__name__)

@@ -71,6 +71,7 @@ def test_repeated_runs_give_identical_traces():
             assert one.transition == other.transition
 
 
+@pytest.mark.repeat
 def test_explorations_do_not_affect_each_other():
     first = explore(with_waiting, check=mutual_exclusion)
     explore(lease, check=mutual_exclusion, faults="!")

@@ -49,6 +49,7 @@ def test_an_asynchronous_worker_interleaves_like_a_plain_one(commands):
         assert found.schedules == comb(2 * commands, commands)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("commands", [(2, 2), (1, 4), (1, 1, 2)])
 def test_tasks_interleave_like_threads(commands):
     tasks = explore(together(*commands), check=anything, workers="A", pauses=0)

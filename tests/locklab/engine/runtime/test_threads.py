@@ -40,6 +40,7 @@ def test_two_threads_interleave_like_two_workers(commands):
     assert threads.schedules == workers.schedules == comb(2 * commands, commands)
 
 
+@pytest.mark.repeat
 def test_the_schedule_count_of_threads_and_workers_is_multinomial():
     found = explore({"A": [counting(2)] * 3, "B": counting(2)}, check=anything, pauses=0)
     assert found.schedules == factorial(8) // 2**4

@@ -23,6 +23,7 @@ def polls_once(me):
             me.redis.get("figures")
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("deadline", [20_001, (5_000, 20_001), [20_001, 5_000]])
 def test_time_advances_to_an_explicit_deadline(deadline):
     """Two deadlines need two pauses, like two expiring keys."""
@@ -63,7 +64,7 @@ FORMS = {
 }
 
 
-@pytest.mark.sample(4)
+@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("kept_in", ["value", "field", "JSON"])
 @pytest.mark.parametrize("form", FORMS)
@@ -179,6 +180,7 @@ def since(me, *, now, seconds):
         me.redis.get("figures")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("seconds", [5, 90, 3600])
 @pytest.mark.parametrize("clock", ["time", "monotonic"])
 def test_a_lease_duration_in_the_code_is_discovered(clock, seconds):

@@ -35,10 +35,11 @@ def next_workers(space, *schedule):
     return [move.worker for move, _ in space.successors(state) if not move.kind]
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     "product",
     [
-        pytest.param(mariadb, marks=[pytest.mark.needs("mariadb"), pytest.mark.repeat]),
+        pytest.param(mariadb, marks=pytest.mark.needs("mariadb")),
         pytest.param(postgres, marks=pytest.mark.needs("postgresql")),
     ],
 )

@@ -199,6 +199,7 @@ def spend_with(database, spend):
     return explore(lambda me: spend(me.shared.db), setup=setup, check=all_spent)
 
 
+@pytest.mark.sample(5)
 @pytest.mark.server
 @pytest.mark.parametrize("database", DATABASES)
 @pytest.mark.parametrize("name", PDO_SLIPS)

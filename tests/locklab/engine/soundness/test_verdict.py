@@ -187,6 +187,7 @@ def looks_again(me):
     me.redis.lpop("queue")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("worker", "schedule"),
@@ -335,6 +336,7 @@ def compares_and_drops_the_reply(me):
     )
 
 
+@pytest.mark.sample(6)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("returns", [False, True])
 @pytest.mark.parametrize("looks", [False, True])
@@ -396,7 +398,7 @@ def test_a_loop_that_was_seen_to_end_is_not_a_retry_loop(monkeypatch):
     assert (found.verdict, found.retry_loop) == ("gave up", None)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.repeat
 def test_a_loop_over_different_items_is_not_a_retry_loop():
     def worker(me):
         for item in range(20):

@@ -34,6 +34,7 @@ def fill_or_throw(me):
     fill(me)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "worker, ending",
     [
@@ -51,6 +52,7 @@ def test_a_path_without_the_release_is_shown(worker, ending):
     assert "EXISTS report" in str(result.cause.trace) and "To see it again" in text
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "refused, verdict",
     [(lambda me: None, Verdict.UNDECIDED), (fill, Verdict.VIOLATED), (len, Verdict.UNDECIDED)],
@@ -88,6 +90,7 @@ def releases_unless_late(me):
             release(me)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "worker, faults",
     [

@@ -67,6 +67,7 @@ def assert_fails_and_replays(worker):
     assert replay(worker, found.schedule, check=correct_lock, deadline=deadlines).broken
 
 
+@pytest.mark.repeat
 def test_an_accepted_unlimited_wait_holds_and_states_its_bounds(few_attempts, searches):
     warnings = warnings_of_pass(waiter(work_s=2), accept=ENDLESS)
     assert "followed for 50 attempts" in warnings and SKIPPED_PAUSES in warnings
@@ -104,7 +105,9 @@ def test_a_wait_goes_on_if_that_reaches_the_end_of_the_lease(few_attempts):
     assert "followed for" not in warnings_of_pass(waiter(sleep=2), pauses=0)
 
 
-@pytest.mark.parametrize("limit", [{}, {"attempts": 120, "goes_on": True}])
+@pytest.mark.parametrize(
+    "limit", [pytest.param({}, marks=pytest.mark.repeat), {"attempts": 120, "goes_on": True}]
+)
 def test_otherwise_a_wait_without_a_known_limit_is_undecided(limit, few_attempts):
     result = explore(waiter(sleep=1, **limit), check=correct_lock, pauses=0)
     assert result.cause.reason is Reason.WAIT_UNFINISHED
@@ -117,7 +120,7 @@ def test_the_usual_counts_are_reached(attempts):
     assert_fails_and_replays(waiter(attempts=attempts, goes_on=True))
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("reductions", ["off", "on"])
 @pytest.mark.parametrize("pauses, work_s", [(0, 2), (1, 0)])
 def test_a_waiter_that_never_sleeps_is_named(pauses, work_s, reductions, few_attempts):
@@ -131,6 +134,7 @@ def test_a_waiter_that_never_sleeps_hides_no_mistake(few_attempts):
     assert "released k" in explore(worker, check=correct_lock).counterexample.reason
 
 
+@pytest.mark.repeat
 def test_a_few_quick_retries_are_not_spinning():
     assert "never sleeps" not in warnings_of_pass(waiter(sleep=0, attempts=3), pauses=0)
 
@@ -156,6 +160,7 @@ def test_a_wait_that_cannot_be_followed_is_undecided(monkeypatch, searches):
     assert not searches[0].is_complete
 
 
+@pytest.mark.repeat
 def test_a_long_wait_does_not_replay_the_worker_for_each_attempt(few_attempts, searches):
     def worker(me):
         with me.redis.lock("k", timeout=300):

@@ -73,7 +73,7 @@ def test_a_refused_job_must_return_to_its_queue(queue):
 
 
 @each_queue
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("payload", ["Array", "7"], ids=["cast", "job of the holder"])
 def test_another_payload_is_undecided_until_the_queue_is_ignored(queue, payload):
     def put_other(me, job):

@@ -6,6 +6,7 @@ from locklab import correct_lock, explore, replay, serializable_outcome
 from locklab.stores import sqlite
 from locklab.web.responses.response import Response
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
+from tests.tiers import repeat_unless
 
 HOLDS = "holds within bounds"
 both_checks = pytest.mark.parametrize(
@@ -106,7 +107,7 @@ MARKERS = PRIVATE | {
 
 
 @pytest.mark.slow
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @both_checks
 @pytest.mark.parametrize("name", FILLS)
 def test_a_cache_fill_is_disregarded_and_named(name, check):
@@ -116,6 +117,8 @@ def test_a_cache_fill_is_disregarded_and_named(name, check):
     assert "its retry still does the work" in " ".join(str(result).split())
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow(portable=True)
 @both_checks
 @pytest.mark.parametrize("name", PRIVATE)
 def test_a_ttl_alone_does_not_make_a_value_a_fill(name, check):
@@ -124,6 +127,7 @@ def test_a_ttl_alone_does_not_make_a_value_a_fill(name, check):
     assert ".ignoring('entries:" in str(result)
 
 
+@pytest.mark.repeat
 def test_a_status_that_follows_a_read_is_no_fill():
     def confirm(me):
         if not me.redis.get(key := f"order:{me.name}") and me.redis.get("balance"):
@@ -133,7 +137,7 @@ def test_a_status_that_follows_a_read_is_no_fill():
     assert checked(serializable_outcome.ignoring("order:*"), confirm, pauses=0).verdict == HOLDS
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_correct_lock_tells_a_fill_from_a_marker():
     assert checked(correct_lock, copy_balance, accept=OWN_FILLS).verdict == HOLDS
     assert checked(correct_lock, copy_balance, stops=True).counterexample
@@ -150,7 +154,7 @@ def test_a_cache_fill_passes_with_other_bounds(bounds):
 
 
 @pytest.mark.slow
-@pytest.mark.sample(4)
+@pytest.mark.sample(2)
 @both_checks
 @pytest.mark.parametrize("name", MARKERS)
 def test_a_done_marker_does_not_pass(name, check):
@@ -164,6 +168,8 @@ PARTS = {
 }
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow(portable=True)
 @both_checks
 @pytest.mark.parametrize("name", PARTS)
 def test_a_marker_that_changes_part_of_the_work_fails(name, check):
@@ -189,7 +195,13 @@ HALF_DONE = {
 
 
 @both_checks
-@pytest.mark.parametrize("name", HALF_DONE)
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=repeat_unless(name in ("debit", "job", "row, once")))
+        for name in HALF_DONE
+    ],
+)
 def test_half_of_the_work_before_the_lock_does_not_pass(name, check):
     assert checked(check, HALF_DONE[name]).verdict != HOLDS
 
@@ -238,10 +250,14 @@ def test_a_counter_under_the_lock_is_not_disregarded():
     ("acquire", "release"),
     [
         (("SADD", "busy", 7), "SREM"),
-        (("HSET", "busy", 7, 1), "HDEL"),
-        (("ZADD", "busy", 1, 7), "ZREM"),
-        (("ZADD", "busy", "NX", 1, 7), "ZREM"),
-        (("EVAL", "return redis.call('sadd', KEYS[1], ARGV[1])", 1, "busy", 7), "SREM"),
+        pytest.param(("HSET", "busy", 7, 1), "HDEL", marks=pytest.mark.repeat),
+        pytest.param(("ZADD", "busy", 1, 7), "ZREM", marks=pytest.mark.repeat),
+        pytest.param(("ZADD", "busy", "NX", 1, 7), "ZREM", marks=pytest.mark.repeat),
+        pytest.param(
+            ("EVAL", "return redis.call('sadd', KEYS[1], ARGV[1])", 1, "busy", 7),
+            "SREM",
+            marks=pytest.mark.repeat,
+        ),
     ],
 )
 def test_a_member_can_be_a_lock(acquire, release, tests_reply):
@@ -264,6 +280,8 @@ def ignores_the_lock_beside_its_data(me):
     me.redis.hdel("item", "busy")
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("worker", [takes_the_next_seat, ignores_the_lock_beside_its_data])
 def test_rewriting_any_other_member_is_a_lost_update(worker):
     assert explore(worker, check=serializable_outcome).counterexample
@@ -282,6 +300,8 @@ def save_if_unchanged(me):
     return me.shared.db.execute(update, old + me.name, old).rowcount
 
 
+@pytest.mark.sample(2)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("save", [save_under_lock, save_if_unchanged])
 @pytest.mark.parametrize(("status", "verdict"), [(200, "undecided"), (503, HOLDS)])
 def test_a_request_that_cannot_save_its_session_must_say_so(save, status, verdict):

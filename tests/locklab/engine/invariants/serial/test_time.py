@@ -30,7 +30,9 @@ def count_message(is_atomic, settings):
 
 
 @pytest.mark.slow(portable=True)
-@pytest.mark.parametrize("settings", [0, 10], ids=["exact", "constant reads"])
+@pytest.mark.parametrize(
+    "settings", [pytest.param(0, marks=pytest.mark.repeat), 10], ids=["exact", "constant reads"]
+)
 def test_two_requests_that_come_after_a_window_must_both_be_counted(settings):
     result = search(count_message(is_atomic=False, settings=settings), open_window)
     assert "sent is 1 at the end, but would be 2" in str(result)
@@ -57,6 +59,8 @@ def catalogue(lab):
     lab.redis.set("synced_at", 1)
 
 
+@pytest.mark.sample(2)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("condition", "skips"),
     [
@@ -123,7 +127,7 @@ def take_over(me):
         update(me, "status = 'done'", f"due = {due}")
 
 
-@pytest.mark.parametrize("job", [export, export_with_check])
+@pytest.mark.parametrize("job", [pytest.param(export, marks=pytest.mark.repeat), export_with_check])
 def test_a_timeout_may_be_intended(job):
     assert search({"A": job, "B": reap}, exports).cause.reason is Reason.TIMED_OUT
 
@@ -132,10 +136,10 @@ def test_a_timeout_may_be_intended(job):
     ("job", "other"),
     [
         (export_with_check, reap_without_guard),
-        (lambda me: export(me, guard="id = 1"), reap),
+        pytest.param(lambda me: export(me, guard="id = 1"), reap, marks=pytest.mark.repeat),
         (lambda me: export(me) or "done", reap),
         (lambda me: export(me) or me.event("effect", key="email"), reap),
-        (take_over, take_over),
+        pytest.param(take_over, take_over, marks=pytest.mark.repeat),
     ],
     ids=["unguarded reaper", "unguarded job", "reports success", "sends email", "expired lease"],
 )
@@ -169,6 +173,7 @@ def buyer(guard="held_by = '{me}' AND held_until >= {now}", meanwhile=None, laps
     return buy
 
 
+@pytest.mark.repeat
 def test_a_hold_may_be_meant_to_lapse():
     result = search(buyer(), seats)
     assert result.verdict == Verdict.UNDECIDED
@@ -179,11 +184,16 @@ def test_a_hold_may_be_meant_to_lapse():
     "worker",
     [
         buyer(guard="id = 1"),
-        buyer(guard="held_until >= {now}"),
+        pytest.param(buyer(guard="held_until >= {now}"), marks=pytest.mark.repeat),
         buyer(meanwhile=lambda me: me.redis.set("paid", 1)),
-        buyer(meanwhile=lambda me: me.event("effect", key="charge")),
-        buyer(lapsed=lambda me: "sold"),
-        buyer(lapsed=lambda me: me.redis.incr("tickets") and "refused"),
+        pytest.param(
+            buyer(meanwhile=lambda me: me.event("effect", key="charge")), marks=pytest.mark.repeat
+        ),
+        pytest.param(buyer(lapsed=lambda me: "sold"), marks=pytest.mark.repeat),
+        pytest.param(
+            buyer(lapsed=lambda me: me.redis.incr("tickets") and "refused"),
+            marks=pytest.mark.repeat,
+        ),
     ],
     ids=[
         "stale write",
