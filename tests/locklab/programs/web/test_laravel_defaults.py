@@ -170,6 +170,7 @@ def test_sessions_in_a_cookie_are_refused(shop, monkeypatch):
         chosen()
 
 
+@pytest.mark.repeat
 def test_error_pages_are_those_of_production_unless_debugging_is_requested(shop, monkeypatch):
     (shop / ".env").write_text("APP_DEBUG=true\n", "utf-8")
     edit(shop / "config/app.php", "return [", "return ['debug' => env('APP_DEBUG'),")
@@ -247,7 +248,7 @@ def test_each_route_gets_the_login_that_its_guard_accepts(shop):
     assert {path: path.read_bytes() for path in files} == files
 
 
-@pytest.mark.sample(2)
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("words", "variables", "message"),
     [
@@ -315,6 +316,7 @@ CLUSTER = """'options' => ['cluster' => 'redis'], 'clusters' => [
 ], 'unused' =>"""
 
 
+@pytest.mark.repeat
 def test_the_settings_of_a_hosted_application_need_no_option(shop):
     """It is in production, with TLS, a Redis Cluster, a domain and origin-only CSRF protection."""
     with (shop / "routes/web.php").open("a") as routes:
@@ -347,7 +349,7 @@ def test_artisan_is_forced_only_if_it_can_reach_no_real_database():
         assert commands(dialect="mysql", **options) == commands() == ["php artisan migrate"]
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("file", "code", "advice"),
     [

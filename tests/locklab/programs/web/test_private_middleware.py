@@ -149,6 +149,7 @@ def test_a_refusal_passes_although_it_overwrites_the_flash_message(laravel):
 LOG_IN = "session()->migrate(true); session(['user' => %s]); return redirect('/account');"
 
 
+@pytest.mark.repeat
 def test_a_login_may_replace_the_winners_session(laravel):
     laravel(f"if (!locked(add(...))) return back()->withErrors('Please wait.'); {LOG_IN % 1}")
     report = check()
@@ -161,6 +162,7 @@ def test_the_session_that_a_login_starts_is_compared(laravel):
     assert report.startswith("FAILED"), report
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_session_that_is_saved_unchanged_does_not_expire_during_a_pause(laravel):
     laravel("Redis::set('coupon', session('coupon', 'none')); return 'Saved';", store="database")
@@ -181,6 +183,7 @@ def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path):
     assert "delete from `sessions`" not in report and "where `expiration`" not in report, report
 
 
+@pytest.mark.repeat
 def test_a_flash_message_that_may_claim_success_needs_an_option(laravel):
     laravel(LOCKED)
     doubt = check(before=DOUBLE_CLICK)
@@ -190,6 +193,7 @@ def test_a_flash_message_that_may_claim_success_needs_an_option(laravel):
     assert report.startswith(SESSION) and "Please wait." in report, report
 
 
+@pytest.mark.repeat
 def test_an_encrypted_session_is_undecided_and_passes_with_the_option(laravel):
     route = "return locked(add(...)) ?: abort(409);"
     laravel(route, settings="'session.encrypt' => true,")
@@ -206,6 +210,7 @@ def test_one_serial_run_must_explain_the_data_and_the_flash_messages(laravel):
     assert "with 'status: Opened.' in its session, but would have got 'status: Taken" in check()
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize("options", [(), (OPTION,)])
 def test_an_outdated_flash_message_may_not_survive(laravel, options):
     laravel("return back()->with('status', Redis::incr('clicks') % 2 ? 'On.' : 'Off.');")
@@ -239,6 +244,7 @@ def test_a_user_with_a_database_session_is_still_logged_in_on_the_next_day(larav
     assert report.startswith("FAILED: laravel-database-total is 10"), report
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel):
     route = "Redis::set('key', $key = Str::random(40)); session(['key' => $key]); return 'Done';"
@@ -247,7 +253,7 @@ def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel):
     assert report.startswith(("FAILED", "UNDECIDED")) and '"key"' in report, report
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("options", [(), (OPTION,)])
 def test_a_lost_update_is_blamed_on_the_applications_data(laravel, options):
     laravel("return add();")
@@ -322,6 +328,7 @@ def test_a_lost_cart_fails_although_the_response_shows_it_too(laravel):
     assert check(before=DOUBLE_CLICK).startswith("FAILED")
 
 
+@pytest.mark.repeat
 def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
     route = "session('paid') || Redis::incr('total'); return back()->with('paid', true);"
     laravel(route, limit="60,1")
@@ -342,7 +349,7 @@ def test_the_option_says_why_a_limit_stays(laravel):
     assert report.startswith("FAILED") and "because B reaches its limit" in report, report
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     "store", ["redis", pytest.param("database", marks=pytest.mark.needs("mariadb"))]
 )
@@ -384,6 +391,7 @@ def test_a_throttle_with_short_keys_in_the_database_stays(laravel):
     assert "because its keys are too short" in check(OPTION, *DATABASE)
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -393,6 +401,7 @@ def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch):
     assert not report.startswith("FAILED") and "because A locks its row" in report, report
 
 
+@pytest.mark.repeat
 def test_a_request_without_middleware_costs_no_extra_runs(laravel):
     laravel("return add();", settings="'session.driver' => 'array',")
     worker = request("app.php", "GET /add")
@@ -402,7 +411,7 @@ def test_a_request_without_middleware_costs_no_extra_runs(laravel):
     assert not middleware_steps
 
 
-@pytest.mark.sample(2)
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("route", "obstacle"),
     [

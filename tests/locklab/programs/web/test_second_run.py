@@ -56,6 +56,7 @@ def test_a_repeated_email_counts_although_its_number_differs(check):
     assert report.startswith('UNDECIDED: A double click repeats the email "Receipt 2" to ')
 
 
+@pytest.mark.repeat
 def test_what_is_no_repeated_work_passes(check):
     code = """
     if (!$r->setnx('paid', 1)) {
@@ -158,6 +159,7 @@ def test_only_another_scheduler_is_a_second_server(check, second, start):
     assert check(COUNT, "A=php index.php schedule:run", f"B={second}").startswith(start)
 
 
+@pytest.mark.repeat
 def test_the_next_minute_is_another_occasion(check):
     code = f"if ($r->setnx('ran:' . date('H:i'), 1)) {{ {COUNT} }}"
     later = "B=sh -c 'sleep 60; php index.php schedule:run'"

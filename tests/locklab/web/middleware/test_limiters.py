@@ -10,6 +10,7 @@ from locklab.stores import sqlite
 from locklab.web.responses.response import Response
 
 ACCEPT = ("burst:tries",)
+VARIANT = pytest.mark.repeat(portable=True)
 
 
 class RedisCache:
@@ -49,7 +50,9 @@ class DatabaseCache:
         return int(self.execute(sql, key).rows[0][0])
 
 
-@pytest.fixture(params=[RedisCache, DatabaseCache], ids=["redis", "database"])
+@pytest.fixture(
+    params=[RedisCache, pytest.param(DatabaseCache, marks=VARIANT)], ids=["redis", "database"]
+)
 def check(request):
     def setup(lab):
         lab.redis.set("stock", 1)
@@ -100,7 +103,14 @@ def sell_if_first(me, cache):
     return sell(me, cache) if hit(cache) == 1 else Response(429)
 
 
-@pytest.mark.parametrize("route", [limited(10, sell), sell_after_a_check, sell_if_first])
+@pytest.mark.parametrize(
+    "route",
+    [
+        limited(10, sell),
+        pytest.param(sell_after_a_check, marks=VARIANT),
+        pytest.param(sell_if_first, marks=VARIANT),
+    ],
+)
 def test_another_count_passes_with_the_printed_option(check, route):
     doubt = check(route, accept=()).leading_doubt
     assert doubt.reason is Reason.BURST_EXCEEDS_LIMIT and doubt.retry_with == {"accept": ACCEPT}
@@ -114,6 +124,7 @@ def sell_into_a_cart(me, cache):
     return sell(me, cache)
 
 
+@VARIANT
 def test_one_report_has_the_options_for_a_count_and_for_a_row(check):
     route = limited(10, sell_into_a_cart)
     options = dismissals(check(route, accept=()).doubts)

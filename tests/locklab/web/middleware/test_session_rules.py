@@ -131,7 +131,12 @@ def add_and_mark(me):
 
 
 @pytest.mark.parametrize(
-    "work, verdict", [(add, HOLDS), (add_and_mark, HOLDS), (read_and_write, VIOLATED)]
+    "work, verdict",
+    [
+        (add, HOLDS),
+        pytest.param(add_and_mark, HOLDS, marks=pytest.mark.repeat(portable=True)),
+        (read_and_write, VIOLATED),
+    ],
 )
 def test_an_unchanged_session_passes_after_a_pause_unless_the_lease_matters(work, verdict):
     def worker(me):
@@ -216,7 +221,11 @@ def test_a_doubt_names_the_keys_of_an_encoded_session():
     [
         (with_session(refused=flash), "a message in its session"),
         (lambda me: throttle(me) or locked(me), "the throttle middleware"),
-        (with_session(refused=flash, before=throttle), "withErrors(), and its count"),
+        pytest.param(
+            with_session(refused=flash, before=throttle),
+            "withErrors(), and its count",
+            marks=pytest.mark.repeat(portable=True),
+        ),
     ],
 )
 def test_the_middleware_is_named_and_one_round_of_options_is_enough(worker, cause):
