@@ -25,12 +25,14 @@ def text_of(file):
 
 @cache
 def known_tests():
-    """The names of all tests."""
-    files = (ROOT / "tests").rglob("test_*.py")
+    """The names of the tests in each file that seems to define a cited one. Parsing is slow."""
+    cited = {fact["evidence"].partition(": ")[2] for fact in FACTS}
+    sources = (file.read_text("utf-8") for file in (ROOT / "tests").rglob("test_*.py"))
     return {
         part.name
-        for file in files
-        for node in ast.parse(file.read_text("utf-8")).body
+        for source in sources
+        if cited.intersection(re.findall(r"def (\w+)", source))
+        for node in ast.parse(source).body
         for part in (node.body if isinstance(node, ast.ClassDef) else [node])
         if isinstance(part, ast.FunctionDef)
     }

@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist.code.folders import LANGUAGES, base_language, code_ids, languages
+from lockcourse.checklist.code import folders
+from lockcourse.checklist.code.folders import LANGUAGES, base_language, code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from tests.tiers import repeat_unless
@@ -21,6 +22,7 @@ ADAPTED = ("django", "symfony")
 WORKERS = tomllib.loads((Path(__file__).parents[1] / "lock_workers.toml").read_text("utf-8"))
 #: Every pytest process needs each listing several times to collect the tests.
 rendered = functools.cache(render)
+languages = functools.cache(folders.languages)
 
 
 def selected_patterns():
@@ -47,7 +49,7 @@ def is_adapted(pattern, language):
 
 def uses_library_lock(pattern: str, language: str, database: str = "") -> bool:
     """Whether the listing uses the lock of redis-py or Symfony."""
-    source = render(pattern, language, database).source
+    source = rendered(pattern, language, database).source
     return "redis.lock(" in source or "LockFactory" in source
 
 
@@ -102,13 +104,18 @@ def is_first_of_its_kind(pattern, case):
 
 
 def ci_stacks(pattern, case):
-    """Every case runs on its main stack. A variant's first case also runs each other listing."""
-    chosen = {main_stack(pattern, case)}
+    """A variant's first case runs each listing. The others run once, in Python if they can.
+
+    Python takes less than half as long as Laravel, and the sweeps run every case on every stack.
+    """
+    offered = sorted(stacks(pattern, case), key=lambda stack: not is_usual(*stack))
+
+    def first_in(*names):
+        return {next((one for one in offered if one[0] == name), None) for name in names} - {None}
+
     if is_first_of_its_kind(pattern, case):
-        offered = sorted(stacks(pattern, case), key=lambda stack: not is_usual(*stack))
-        for language in languages(pattern):
-            chosen.update([stack for stack in offered if stack[0] == language][:1])
-    return chosen
+        return {main_stack(pattern, case), *first_in(*languages(pattern))}
+    return first_in("python") or {main_stack(pattern, case)}
 
 
 def stack_parameters(pattern):
