@@ -52,12 +52,12 @@ for name, recipe, released_by in [
     )
 
 
+IN_CI = {"redis_lock-requeue-python", "redis_lock-requeue-laravel"}
 each_job = pytest.mark.parametrize(
-    "name", [pytest.param(one, marks=repeat_unless(one.startswith("redis_lock"))) for one in JOBS]
+    "name", [pytest.param(one, marks=repeat_unless(one in IN_CI)) for one in JOBS]
 )
 
 
-@pytest.mark.sample(3)
 @each_job
 def test_a_failover(name, server):
     """In Python, the client has none of the library notes' options."""
@@ -77,7 +77,6 @@ def test_timeouts_count_towards_the_deadline(name, server):
         assert outcome.error and outcome.seconds <= 1
 
 
-@pytest.mark.sample(3)
 @each_job
 def test_an_outage(name, server):
     @contextmanager

@@ -44,6 +44,7 @@ def test_piped_input_answers_one_prompt_per_line_and_remembers_nothing(tmp_path,
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.repeat
 @pytest.mark.slow(portable=True)
 def test_piped_input_gets_the_menus_of_a_terminal():
     done = labkit("decide", "lock has no effect", typed="1\n")

@@ -62,7 +62,7 @@ def test_results_have_one_step_where_they_name_a_lock():
         assert view["steps"].count(step) == (on_first_screen or in_details), path
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize("framework", ["laravel", "symfony", "django"])
 def test_a_lock_that_lasts_for_minutes_says_what_can_strand_it(framework):
     minutes = re.compile(

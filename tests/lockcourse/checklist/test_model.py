@@ -223,6 +223,7 @@ def test_the_result_never_contradicts_an_answer():
             assert "writers_cooperate" not in [one.fact for one in result.preconditions], answers
 
 
+@pytest.mark.repeat
 @pytest.mark.slow(portable=True)
 def test_only_open_questions_can_change_the_result():
     rng = random.Random(2)
@@ -282,8 +283,7 @@ def test_out_of_order_patterns_need_the_right_direction_and_a_known_order():
     assert recommend(deny(answers | {"updates_needed": "all"}, "order_known")).pattern is None
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize("database", MODEL.facts["stack_database"].choices)
 def test_every_route_has_code_for_its_stack(database):
     results = {}

@@ -27,11 +27,8 @@ def is_for_another_database(bullet: str) -> bool:
     return "MySQL" not in rest and bool(re.search("MariaDB|Postgre|SQLite", rest))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "framework",
-    ["laravel", *(pytest.param(one, marks=pytest.mark.repeat) for one in OTHER_FRAMEWORKS)],
-)
+@pytest.mark.repeat
+@pytest.mark.parametrize("framework", ["laravel", *OTHER_FRAMEWORKS])
 def test_no_result_for_mysql_has_a_bullet_for_another_database(framework: str) -> None:
     stack = {"stack_framework": framework, "stack_database": "mysql"}
     views = [result_view(path | stack) for recipe in catalogue().recipes for path in paths(recipe)]

@@ -244,6 +244,7 @@ def test_records_of_several_rules_are_opened_and_saved_alike():
     assert_same_records([written.json, written.markdown, *damaged])
 
 
+@pytest.mark.repeat
 def test_when_a_review_comes_first_and_when_it_overrules_a_result():
     recipes = "lock_expires_mid_job", "lock_has_no_effect", "cache_stampede"
     rules = [answers for recipe in recipes for answers in ({"recipe": recipe}, *paths(recipe))]
@@ -280,6 +281,7 @@ def test_review():
     assert_same("mentionsALock", mentions_a_lock, queries)
 
 
+@pytest.mark.repeat
 def test_locks_and_their_stores():
     assert_same("namedIn", named_in, [*DESCRIPTIONS, *QUERIES])
     pairs = list(product(WITH_STORES, stores()))
@@ -300,6 +302,7 @@ def test_result_of_a_review():
     )
 
 
+@pytest.mark.repeat
 def test_the_cost_is_passed_on():
     recipe = "same_job_twice_at_once"
     inputs = [

@@ -24,6 +24,7 @@ def decide(capsys, monkeypatch):
     return run
 
 
+@pytest.mark.repeat
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("framework", "database"),

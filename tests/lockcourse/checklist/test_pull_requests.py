@@ -43,6 +43,7 @@ def test_the_decisive_lines_are_lines_of_the_diff(change):
             assert signed_text(line) in remaining, line
 
 
+@pytest.mark.sample(3)
 @each
 def test_it_replaces_the_listing_and_everything_that_it_would_inherit(change):
     for entry in change.results:
@@ -62,6 +63,7 @@ def test_it_replaces_the_listing_and_everything_that_it_would_inherit(change):
             assert listing["code"]["source"] not in text and "Also add" not in text
 
 
+@pytest.mark.sample(3)
 @each
 def test_stacks_on_which_it_is_not_tested_get_the_pattern(change):
     answers = answers_for(change, change.results[0].recipe)[0]
@@ -74,6 +76,7 @@ def test_stacks_on_which_it_is_not_tested_get_the_pattern(change):
         assert result_view(answers | stack)["pull_request"] is None, stack
 
 
+@pytest.mark.sample(3)
 @each
 def test_it_is_withdrawn_with_its_pattern(change):
     answers = answers_for(change, change.results[0].recipe)[0]

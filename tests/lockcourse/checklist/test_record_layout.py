@@ -161,3 +161,15 @@ def test_the_fold_renders_in_commonmark_and_on_the_website(form: str) -> None:
         shown, folded, after = re.split("</?details>", html)
         assert "<strong>Test:</strong>" in shown and "<pre" not in shown + after
         assert "<li>" in folded and "<pre" in folded and "```" not in folded
+
+
+@pytest.mark.sample(4)
+@pytest.mark.slow
+@pytest.mark.parametrize("pattern", catalogue().patterns)
+def test_every_route_has_a_result_and_a_record(pattern):
+    for use in catalogue().uses["main"]:
+        if use.pattern == pattern:
+            decision = decide({key: values[-1] for key, values in use.when.items()})
+            for text in (str(decision), record(decision).markdown):
+                assert decision.title in text
+                assert ("Warning:" in text) == bool(decision.recommendation.unmet_needs)

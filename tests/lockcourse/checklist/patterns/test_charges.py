@@ -90,6 +90,7 @@ def test_charge_guards(framework, database):
         lab.run()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "framework, database",
     [

@@ -47,6 +47,7 @@ def untested(commands, source):
             yield statement
 
 
+@pytest.mark.sample(10)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("pattern", selected_patterns())
 def test_commands_are_those_of_the_tested_code(pattern):

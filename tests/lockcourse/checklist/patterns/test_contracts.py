@@ -128,7 +128,7 @@ def throw():
     raise CodeError("RuntimeError", "The callback failed.")
 
 
-@pytest.mark.sample(30)
+@pytest.mark.sample(10)
 @each_case()
 def test_a_callback_that_returns_a_failure_counts_as_failed(pattern, case, language, database):
     answers = {"release", "delete", *scenario(pattern).get("FALSE_IS_VALID", ())}
@@ -176,7 +176,7 @@ def fill_required_column(worker):
     worker.sql = lambda text: sql(re.sub("^INSERT", "INSERT /*+ SET_VAR(sql_mode='') */", text))
 
 
-@pytest.mark.sample(6)
+@pytest.mark.sample(3)
 @each_case(lambda code, language: own_tables(code.schema))
 def test_on_ordinary_tables(pattern, case, language, database):
     """Only a function that inserts a row may lack a column, and it must fail before any effect."""

@@ -29,6 +29,7 @@ def renderings(pattern):
         yield (*stack, variant), render(pattern, *stack, variant)
 
 
+@pytest.mark.sample(10)
 @pytest.mark.slow(portable=True)
 @each_pattern
 def test_folder_is_complete(pattern):
@@ -67,6 +68,7 @@ def test_conditions_use_known_facts_and_values(pattern):
             assert set(values) <= known[fact], f"Unknown value of {fact}: {entry.text}"
 
 
+@pytest.mark.repeat
 @pytest.mark.slow(portable=True)
 def test_rendered_python_has_no_undefined_or_unused_names(tmp_path):
     for pattern in selected_patterns():

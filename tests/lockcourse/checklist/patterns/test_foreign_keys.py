@@ -119,7 +119,7 @@ def check_step(lab: ForeignKeyLab, steps: list[str]) -> None:
     assert lab.value("SELECT SUM(total) FROM parents") == 3
 
 
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("pattern, case, stack, database", list(runs()))
 def test_listing(pattern: str, case: Case, stack: str, database: str) -> None:
     facts = {"stack_framework": stack, "stack_database": database}

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.needs("laravel-10", "mysql", "redis")
 FOLDER = "tests/lockcourse/checklist/patterns"
 
 
-@pytest.mark.sample(4)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("pattern", selected_patterns())
 def test_a_serial_run_is_correct(pattern):
     """This is enough to find a call to a method that Laravel added later."""

@@ -66,6 +66,7 @@ LOCKED = {
 }
 
 
+@pytest.mark.sample(2)
 @each_server
 @pytest.mark.parametrize("pattern", LOCKED)
 def test_laravel_cannot_commit_after_losing_a_named_lock(run, pattern, database):

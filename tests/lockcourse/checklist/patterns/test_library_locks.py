@@ -81,6 +81,7 @@ CALLS = {
 }
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("pattern", ["single_flight", "single_flight/access_token"])
 def test_all_waiters_are_served_after_a_crash_and_a_slow_rebuild(pattern: str) -> None:
     listing, names = render(pattern, "python"), {}

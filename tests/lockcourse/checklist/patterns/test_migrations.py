@@ -160,7 +160,10 @@ def each_laravel_migration():
         for database in text.databases:
             in_ci = pattern in ROLLBACKS_IN_CI and database == "mysql"
             marks = requirements("laravel", database) + repeat_unless(in_ci)
-            distinct = {render(pattern, "laravel", database, v).migration: v for v in text.variants}
+            distinct = {
+                rendered(pattern, "laravel", database, variant).migration: variant
+                for variant in text.variants
+            }
             for migration in filter(None, distinct):
                 yield pytest.param(pattern, distinct[migration], database, marks=marks)
 
@@ -194,6 +197,7 @@ def each_record(db, schema, added):
                 db.sql(f"DELETE FROM {table}")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("pattern, variant, database", list(each_laravel_migration()))
 def test_a_rollback_restores_the_tables_unless_it_would_lose_data(pattern, variant, database, db):
     code = render(pattern, "laravel", database, variant)

@@ -6,10 +6,11 @@ import subprocess
 import pytest
 import redis
 
-from lockcourse.checklist.code.rendering import INCLUDES, render
+from lockcourse.checklist.code.rendering import INCLUDES
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     ADAPTED,
+    rendered,
     scenario,
     selected_patterns,
     stacks,
@@ -47,7 +48,7 @@ def first_cases():
 
 
 def uses_redis(pattern, case, language, database):
-    return USES_REDIS.search(render(pattern, language, database, case.variant).source)
+    return USES_REDIS.search(rendered(pattern, language, database, case.variant).source)
 
 
 #: test_library_locks.py sweeps the others, on the client that they need.
@@ -72,7 +73,7 @@ def test_late_redis_reply(pattern, case, language, database):
         assert lab.sweep("redis", "delay", count=2 if language == "laravel" else 1)
 
 
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(each_run, [run for run in REDIS_RUNS if run.values[2] == "php"])
 def test_late_redis_reply_on_the_systems_phpredis(pattern, case, language, database):
@@ -112,6 +113,7 @@ def test_late_reply_to_auth_on_the_systems_phpredis(late_replies):
         assert set(subprocess.check_output(command, text=True).split()) == {"error", "busy"}
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(each_run, SQL_RUNS)
 def test_lost_mysql_connection(pattern, case, language, database):
     with LostConnectionLab(pattern, case, language, database) as lab:

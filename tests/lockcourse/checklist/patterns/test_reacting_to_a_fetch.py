@@ -59,6 +59,7 @@ def cancel(worker: Any) -> None:
     worker.call("fetch_latest", worker.db, "sub_1", lambda _: "cancelled")
 
 
+@pytest.mark.repeat
 @on(LANGUAGES, ("mysql", "mariadb", "postgresql", "sqlite"))
 def test_simultaneous_events_send_one_mail(language: str, database: str) -> None:
     with open_lab(cancel, 1, language, database) as lab:
@@ -99,7 +100,13 @@ def test_a_reformatted_state_is_no_change(
 
 
 @on(("laravel",), ("mysql", "mariadb", "postgresql"))
-@pytest.mark.parametrize("locks_owner", [True, False], ids=["as advised", "without the lock"])
+@pytest.mark.parametrize(
+    "locks_owner",
+    [
+        pytest.param(True, id="as advised", marks=pytest.mark.repeat),
+        pytest.param(False, id="without the lock"),
+    ],
+)
 def test_the_last_cancellation_is_noticed(language: str, database: str, locks_owner: bool) -> None:
     def setup(lab: Lab) -> None:
         create_mails(lab)

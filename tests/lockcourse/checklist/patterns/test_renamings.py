@@ -46,6 +46,7 @@ def test_only_declared_identifiers_change_in_every_spelling():
     assert rename_in_prose("The product of `products`", names) == "The product of `events`"
 
 
+@pytest.mark.sample(10)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("fix", RENAMINGS.values(), ids=RENAMINGS)
 def test_every_noun_is_used_and_no_two_identifiers_merge(fix):

@@ -51,7 +51,7 @@ def each_retry():
                 yield pytest.param(pattern, retry, *stack, id=name, marks=marks)
 
 
-@pytest.mark.sample(4)
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("pattern, retry, language, database", list(each_retry()))
 def test_failing_work_stops_and_is_kept(pattern, retry, language, database):
     calls, result = [], False

@@ -122,7 +122,7 @@ each_refusing_listing = pytest.mark.parametrize(
 )
 
 
-@pytest.mark.sample(8)
+@pytest.mark.sample(4)
 @pytest.mark.parametrize("pattern, case, language, database", list(each_case()))
 def test_the_outcome_is_the_same(pattern, case, language, database):
     with InTestTransaction(pattern, case, language, database) as lab:

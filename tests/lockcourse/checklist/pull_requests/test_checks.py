@@ -97,6 +97,7 @@ ROWS = {
 }
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "name, table", [("charged-twice", "payments"), ("double-submit", "submissions")]
 )

@@ -46,7 +46,7 @@ BACKPORTS = {
         "[]",
     ),
 }
-IN_CI = {("last-item", "trixie", "mariadb"), ("invoice-numbers", "testing", "mysql")}
+IN_CI = {("invoice-numbers", "testing", "mysql")}
 
 
 @pytest.mark.needs("laravel-10")

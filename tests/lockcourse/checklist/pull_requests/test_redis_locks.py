@@ -264,7 +264,7 @@ def test_a_failed_release_is_logged_and_keeps_the_jobs_outcome(
     application.run(script, env=env)
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @needs("mysql")
 @pytest.mark.parametrize(
     ("store", "lock_options", "refreshes"),

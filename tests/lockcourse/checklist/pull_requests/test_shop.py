@@ -101,7 +101,8 @@ def test_find_or_create(database, tmp_path):
     run(tmp_path, "find-or-create", database, code)
 
 
-@on_each(also_in_ci=["postgresql"])
+@pytest.mark.repeat
+@on_each()
 @pytest.mark.upstream_bug
 def test_find_or_create_misses_the_winner_in_an_old_snapshot(database, tmp_path):
     """PostgreSQL finds it, because it takes a new snapshot for each statement."""
@@ -207,7 +208,7 @@ def test_bookings_of_different_rooms_do_not_deadlock(tmp_path):
     application.explore(first, second.replace("rooms/1", "rooms/2"), *options).expect("holds")
 
 
-@on_each(also_in_ci=["postgresql"])
+@on_each()
 def test_invoice_numbers(database, tmp_path):
     code = r"""
         Product::find(1)->orders()->createMany(array_fill(0, 9, ['total' => 500]));
@@ -341,6 +342,7 @@ def test_a_crash_after_the_commit_loses_the_job(tmp_path):
     search(application, "job-before-commit", "--faults", "A!").expect("violated", "receipt_sent 0")
 
 
+@pytest.mark.repeat
 @needs("mysql")
 def test_the_database_queue_commits_the_job_with_its_order(tmp_path):
     application = Application(tmp_path)

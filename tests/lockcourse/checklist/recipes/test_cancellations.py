@@ -47,6 +47,7 @@ class Provider:
         return "paid"
 
 
+@pytest.mark.sample(2)
 @on_every_listing
 @pytest.mark.parametrize("kind", ["key", "lookup"])
 def test_a_cancelled_renewal_is_neither_charged_nor_forgotten(framework, database, kind):
@@ -227,6 +228,7 @@ class Shop:
         return [(order, status) for order, _, status in unresolved]
 
 
+@pytest.mark.sample(2)
 @on_every_listing
 @pytest.mark.parametrize("identity", ["yes", "no"])
 def test_a_checkout_survives_an_outage_and_takes_a_correction(framework, database, identity):

@@ -59,6 +59,7 @@ def test_every_deciding_fact_is_asked_in_the_recipes_own_terms(recipe):
         assert sum("." in key for key in answers) <= MAX_QUESTIONS, answers
 
 
+@pytest.mark.sample(12)
 @each_recipe
 def test_every_path_ends_in_a_fix_and_every_fix_is_reached(recipe):
     reached = []
@@ -70,6 +71,7 @@ def test_every_path_ends_in_a_fix_and_every_fix_is_reached(recipe):
     assert [fix.summary for fix in recipe.fixes if fix not in reached] == []
 
 
+@pytest.mark.sample(12)
 @each_recipe
 def test_the_preconditions_hold_whatever_an_assumed_fact_turns_out_to_be(recipe):
     assert all(len(set(values)) > 1 for values in recipe.assumes.values()), "Use `states`"

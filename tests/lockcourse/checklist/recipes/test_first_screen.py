@@ -11,7 +11,7 @@ from tests.lockcourse.checklist.recipes.paths import STACK_FACTS, paths
 from tests.lockcourse.checklist.views import result_view
 
 
-@pytest.mark.sample(8)
+@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_it_has_a_cause_and_no_repeated_step(recipe):

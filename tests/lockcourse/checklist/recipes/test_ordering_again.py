@@ -220,7 +220,7 @@ def test_the_pull_request_refuses_only_a_repeat_of_an_unseen_order(
     Application(tmp_path, "charged-twice").run(f"require '{stories}';", database)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @on_each()
 def test_back_does_not_charge_an_order_that_the_pull_request_refused(
     tmp_path: Path, database: str

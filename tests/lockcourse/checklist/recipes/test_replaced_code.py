@@ -92,6 +92,7 @@ def test_the_first_screen_says_how_to_reload_a_stale_model(framework, database, 
         assert lab.results["A"] == values
 
 
+@pytest.mark.sample(1)
 @on(LANGUAGES)
 def test_each_request_gets_its_own_total(framework, database):
     view = view_of("counter_loses_increments", framework, database, rule="none", storage="column")

@@ -199,6 +199,7 @@ def test_a_balance_pays_only_for_finished_work(recipe: str, framework: str) -> N
         lab.run()
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize("status", ["held", pytest.param("expired", marks=pytest.mark.repeat)])
 @on_each_framework(STOCK, PLACES)
 def test_a_payment_and_a_cancellation_do_not_deadlock(

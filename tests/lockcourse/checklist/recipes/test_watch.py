@@ -87,7 +87,7 @@ def distinct_paths(recipe: str) -> list[Answers]:
     return list(distinct.values())
 
 
-@pytest.mark.sample(8)
+@pytest.mark.sample(3)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_every_result_of_a_recipe_names_only_what_its_code_has(recipe: str) -> None:

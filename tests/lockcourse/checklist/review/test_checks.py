@@ -67,12 +67,9 @@ def own_server(database: str) -> Iterator[MariaServer]:
             server.remove()
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize(
-    "database",
-    [
-        pytest.param("mariadb", marks=pytest.mark.needs("mariadb")),
-        pytest.param("mysql", marks=[pytest.mark.needs("mysql"), pytest.mark.repeat]),
-    ],
+    "database", [pytest.param(name, marks=pytest.mark.needs(name)) for name in ("mariadb", "mysql")]
 )
 def test_the_query_log_shows_a_run_and_its_settings_are_restored(database: str) -> None:
     save, turn_on, read, *turn_off = log_commands(database)

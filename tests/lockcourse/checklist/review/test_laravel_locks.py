@@ -55,6 +55,7 @@ def test_all_code_has_a_case_and_fits_the_screen() -> None:
         assert all(len(line) <= 100 for line in cause.code.splitlines()), name
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mysql")
 def test_the_database_store_behaves_as_its_causes_say(tmp_path: Path) -> None:
     script = f"require '{SCRIPT.with_name('database_store.php')}'; echo 'true';"

@@ -124,7 +124,7 @@ def spend(steps: str):
     return worker, "SELECT total < 0 FROM orders"
 
 
-@pytest.mark.sample(2)
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "program, recipe, answer",
@@ -162,6 +162,7 @@ CREATE TABLE notes (order_id INT, FOREIGN KEY (order_id) REFERENCES orders (id))
 DETACH = "UPDATE items SET order_id = NULL WHERE id = {}".format
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "words, other_transaction",

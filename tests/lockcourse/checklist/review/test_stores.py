@@ -59,8 +59,7 @@ def test_every_store_and_cause_that_the_data_names_exists() -> None:
             assert symptom in opening().symptoms and set(keys) <= set(lock("other").causes)
 
 
-@pytest.mark.slow
-@pytest.mark.sample(2)
+@pytest.mark.repeat
 @pytest.mark.parametrize("store", [store for store in stores() if store != "redis"])
 def test_nobody_else_gets_advice_on_redis(store: str) -> None:
     for name, symptom in product(WITH_STORES, opening().symptoms):

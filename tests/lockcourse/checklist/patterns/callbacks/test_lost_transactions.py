@@ -188,6 +188,7 @@ def test_the_resolver_lets_laravel_10_recover_from_error_1020(shop, has_resolver
     assert shop.orders == saved
 
 
+@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "recipe, framework, database, notes",

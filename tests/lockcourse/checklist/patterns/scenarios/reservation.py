@@ -158,6 +158,7 @@ CASES = [
     ),
 ]
 MUTANTS = [
+    Mutant("django", ", available__gte=quantity", ""),
     Mutant("python", " FOR UPDATE", "", "postgresql"),
     Mutant("php", "$status === 'held'", "true"),
     Mutant("python", "WHERE id = ? AND status = 'held'", "WHERE id = ?"),
@@ -165,5 +166,4 @@ MUTANTS = [
     Mutant("php", "($update->rowCount() === 1)", "(true)"),
     Mutant("laravel", "$hold->id, 'status' => 'held'", "$hold->id", "mysql"),
     Mutant("python", 'status == "expired" and enough', "False"),
-    Mutant("django", ", available__gte=quantity", ""),
 ]
