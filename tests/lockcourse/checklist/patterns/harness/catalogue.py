@@ -104,18 +104,13 @@ def is_first_of_its_kind(pattern, case):
 
 
 def ci_stacks(pattern, case):
-    """A variant's first case runs each listing. The others run once, in Python if they can.
-
-    Python takes less than half as long as Laravel, and the sweeps run every case on every stack.
-    """
-    offered = sorted(stacks(pattern, case), key=lambda stack: not is_usual(*stack))
-
-    def first_in(*names):
-        return {next((one for one in offered if one[0] == name), None) for name in names} - {None}
-
+    """Every case runs on its main stack. A variant's first case also runs each other listing."""
+    chosen = {main_stack(pattern, case)}
     if is_first_of_its_kind(pattern, case):
-        return {main_stack(pattern, case), *first_in(*languages(pattern))}
-    return first_in("python") or {main_stack(pattern, case)}
+        offered = sorted(stacks(pattern, case), key=lambda stack: not is_usual(*stack))
+        for language in languages(pattern):
+            chosen.update([stack for stack in offered if stack[0] == language][:1])
+    return chosen
 
 
 def stack_parameters(pattern):
