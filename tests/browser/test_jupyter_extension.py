@@ -210,7 +210,6 @@ def test_a_reset_shows_in_the_open_notebook_but_keeps_unsaved_edits(page, open_c
     assert not file.with_name("01.old-4.ipynb").exists()
 
 
-@pytest.mark.repeat
 def test_a_win_and_the_language_survive_a_restart(page, open_chapter, clone):
     (clone / "my-notebooks" / RECORD).touch()
     hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)

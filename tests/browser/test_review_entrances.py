@@ -10,7 +10,7 @@ from tests.browser import test_decision_page
 from tests.browser.test_decision_page import press
 from tests.lockcourse.checklist.recipes.paths import paths
 
-pytestmark = [pytest.mark.browser, pytest.mark.repeat]
+pytestmark = pytest.mark.browser
 visit = test_decision_page.visit
 
 

@@ -9,7 +9,7 @@ from tests.browser import test_decision_page
 from tests.browser.test_decision_page import press
 from tests.lockcourse.checklist.review.test_stores import PRUNING
 
-pytestmark = [pytest.mark.browser, pytest.mark.repeat]
+pytestmark = pytest.mark.browser
 visit = test_decision_page.visit
 
 

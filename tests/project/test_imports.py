@@ -168,7 +168,7 @@ for name in {names}:
     return subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow(portable=True)
 def test_the_checker_imports_without_the_course():
     result = import_without({*OF_NOTEBOOKS, "labkit", "lockcourse"}, ["locklab"])
     assert result.returncode == 0, result.stderr[-2000:]

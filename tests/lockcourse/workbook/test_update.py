@@ -133,7 +133,6 @@ def test_an_edited_copy_survives_an_update_until_it_is_reset(reader, upstream):
     assert reader.changes() == ""
 
 
-@pytest.mark.repeat
 def test_an_untouched_copy_is_updated(reader, upstream):
     upstream.change(FIRST, "a better text")
     reader.pull()

@@ -708,7 +708,7 @@ def test_ctrl_c_between_steps_prints_a_partial_result():
     assert "gave up" in out and "no failing schedule " in out
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_ctrl_c_keeps_a_known_counterexample():
     out = interrupted("later", limited=1)  # at step 5; the violation is at step 3
     assert "violated, before any schedule was complete" in out

@@ -60,7 +60,6 @@ def test_the_invariant_determines_the_exit_code(explored, monkeypatch):
     assert {rule: explored("--check", rule)[1] for rule in EXIT_CODES} == EXIT_CODES
 
 
-@pytest.mark.repeat
 def test_the_default_invariant_is_serializability(explored, php):
     php('$redis->set("stock", $redis->get("stock") - 1);')
     output, code = explored()
@@ -217,7 +216,6 @@ $redis->decr("stock");
 """
 
 
-@pytest.mark.repeat
 def test_an_unsimulated_database_is_undecided(explored, php, tmp_path):
     """The database is not reset, so each run sees the writes of earlier runs."""
     php(HOLDS_IN_REDIS % "")

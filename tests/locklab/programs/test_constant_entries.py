@@ -79,7 +79,6 @@ def test_an_entry_whose_expiry_matters_still_expires(php, program):
     assert result.verdict == "violated" and result.without_pauses.holds
 
 
-@pytest.mark.repeat
 def test_an_entry_still_expires_if_its_miss_matters_only_for_a_while(php):
     code = f"""$is_due = false;
         remember(function () use (&$is_due) {{ $is_due = true; return "on"; }});

@@ -33,7 +33,6 @@ def test_a_row_lock_without_autocommit_is_inside_a_transaction(tmp_path):
     assert "Lost update" in report and "outside a transaction" not in report
 
 
-@pytest.mark.repeat
 def test_an_ignored_update_of_no_rows_is_named(tmp_path):
     php = """$n = $db->query('SELECT n FROM t WHERE id = 1')->fetchColumn();
         $db->exec('UPDATE t SET n = ' . ($n + 1) . " WHERE id = 1 AND n = $n");

@@ -16,7 +16,7 @@ while (true) {
 }"""
 
 
-@pytest.mark.repeat
+@pytest.mark.sample(1)
 @pytest.mark.needs("php", "virtual-time")
 @pytest.mark.parametrize(
     ("job", "verdict"),

@@ -17,8 +17,10 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
 )
 from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
 from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
+from tests.tiers import repeat_unless
 
 LOCKS = [name for name in selected_patterns() if "correct-lock" in load_text(name).verify.options]
+IN_CI = {("redis_lock", "skip", "php")}
 STORES = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
 STUB = "--http API_URL=reply.json"
 
@@ -66,14 +68,14 @@ def verify_listing(shop, pattern, variant, stack, edit=str):
     return verify(shop, printed.text, printed.command(language), *setup)
 
 
-def marks(stack):
-    return [needs("django" if base_language(stack) == "python" else None), pytest.mark.repeat]
+def marks(stack, in_ci=False):
+    return [needs("django" if base_language(stack) == "python" else None), *repeat_unless(in_ci)]
 
 
 @pytest.mark.parametrize(
     ("pattern", "variant", "stack"),
     [
-        pytest.param(name, variant, stack, marks=marks(stack))
+        pytest.param(name, variant, stack, marks=marks(stack, (name, variant, stack) in IN_CI))
         for name in LOCKS
         for variant in load_text(name).variants
         for stack in languages(name)

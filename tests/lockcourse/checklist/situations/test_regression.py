@@ -152,7 +152,6 @@ def test_no_advice_is_harmful_to_a_user_who_ignores_the_assumptions():
                 assert grade(situation, interview(facts | assumed)[0]) != "harmful", name
 
 
-@pytest.mark.repeat
 def test_no_advice_is_harmful_to_a_user_who_cannot_answer_the_safety_questions():
     for name, situation in SITUATIONS.items():
         for facts in readings(situation, UNKNOWN):

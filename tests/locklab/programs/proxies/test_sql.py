@@ -107,7 +107,6 @@ def test_using_another_database_is_undecided(explored):
     assert "has never sent a statement to the database of --sql" in output and code == 2
 
 
-@pytest.mark.repeat
 def test_an_invariant_can_be_a_sql_query(explored):
     rule = "SELECT * FROM account WHERE balance > 40"
     output, code = explored(READ_THEN_WRITE % "", "--check", rule, "--trace")

@@ -31,7 +31,7 @@ execute_from_command_line(sys.argv)
 """
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.needs("virtual-time")
 def test_a_500_has_its_exception_its_read_and_source_lines(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -248,7 +248,7 @@ def test_each_route_gets_the_login_that_its_guard_accepts(shop):
     assert {path: path.read_bytes() for path in files} == files
 
 
-@pytest.mark.repeat
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("words", "variables", "message"),
     [
@@ -316,7 +316,6 @@ CLUSTER = """'options' => ['cluster' => 'redis'], 'clusters' => [
 ], 'unused' =>"""
 
 
-@pytest.mark.repeat
 def test_the_settings_of_a_hosted_application_need_no_option(shop):
     """It is in production, with TLS, a Redis Cluster, a domain and origin-only CSRF protection."""
     with (shop / "routes/web.php").open("a") as routes:
@@ -349,7 +348,7 @@ def test_artisan_is_forced_only_if_it_can_reach_no_real_database():
         assert commands(dialect="mysql", **options) == commands() == ["php artisan migrate"]
 
 
-@pytest.mark.repeat
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("file", "code", "advice"),
     [

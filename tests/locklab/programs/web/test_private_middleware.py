@@ -193,7 +193,6 @@ def test_a_flash_message_that_may_claim_success_needs_an_option(laravel):
     assert report.startswith(SESSION) and "Please wait." in report, report
 
 
-@pytest.mark.repeat
 def test_an_encrypted_session_is_undecided_and_passes_with_the_option(laravel):
     route = "return locked(add(...)) ?: abort(409);"
     laravel(route, settings="'session.encrypt' => true,")

@@ -114,7 +114,6 @@ def test_a_server_that_stops_during_a_transaction_is_reported_and_replaced(own_s
     assert replies(sql_worker("SELECT 1")) == 1
 
 
-@pytest.mark.repeat(portable=True)
 def test_a_server_whose_files_were_cleaned_up_is_replaced(own_server):
     old = database_server()
     old.log.unlink()
