@@ -235,7 +235,7 @@ fault_cases = st.fixed_dictionaries(
 
 @settings(
     derandomize=True,
-    max_examples=100,
+    max_examples=250,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -323,7 +323,7 @@ def test_all_kinds_of_fault_at_once_agree_with_brute_force():
 
 @settings(
     derandomize=True,
-    max_examples=80,
+    max_examples=250,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -377,7 +377,7 @@ def threads(draw):
 
 @settings(
     derandomize=True,
-    max_examples=100,
+    max_examples=300,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -425,7 +425,7 @@ tasking = st.one_of(
 
 @settings(
     derandomize=True,
-    max_examples=100,
+    max_examples=200,
     deadline=None,
     database=None,
     phases=[Phase.generate],

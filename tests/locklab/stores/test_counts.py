@@ -65,7 +65,7 @@ seen: Counter[str] = Counter()
 
 @settings(
     derandomize=True,
-    max_examples=50,
+    max_examples=100,
     deadline=None,
     database=None,
     phases=[Phase.generate],
