@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.exercises.former import former_exercises
 from tests.lockcourse.workbook.test_copies import links
 from tests.project.source import PACKAGES, ROOT, project_files
 from tests.project.test_images import empty_environment, uv
@@ -260,7 +261,10 @@ def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path
     assert copied == {path.name for path in (ROOT / "notebooks").glob("*.ipynb")}
     for starter in (ROOT / "notebooks").glob("php/**/*.php"):
         copy = reader.folder / "my-notebooks" / starter.relative_to(ROOT / "notebooks")
-        assert copy.read_bytes() == starter.read_bytes()
+        if starter.stem in former_exercises():  # Only readers who had it get it.
+            assert not copy.exists()
+        else:
+            assert copy.read_bytes() == starter.read_bytes()
     for notebook, target in links(reader.folder / "my-notebooks"):
         assert (notebook.parent / target).exists()
     assert reader.run("check").stdout.splitlines()[-1] == "Ready. To begin: locklab"
