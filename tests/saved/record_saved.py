@@ -41,8 +41,8 @@ USE_EVERY_CONTROL = """() => {
     localStorage.clear();
     return saved;
 }"""
-#: The names of a job's two rules.
-RULES = ["Sell a ticket & charge", "Zweite Regel: 100 %"]
+#: The name of an operation.
+NAME = "Sell a ticket & charge 100 %"
 #: What a team adds to a record.
 TEAM_FIELDS = {
     "invariant": "sold <= seats & no seat is sold twice",
@@ -126,7 +126,7 @@ def files(root: Path, scratch: Path) -> dict[str, Any]:
 
     answers = stack | {"recipe": "single_use_code", "single_use_code.storage": "database"}
     answers |= {"rejected_patterns": ["conditional_update"]}
-    typed = {"name": RULES[1], "chosen": "D02_ATOMIC_STATEMENT", "because": "It is simpler."}
+    typed = {"name": NAME, "chosen": "D02_ATOMIC_STATEMENT", "because": "It is simpler."}
     typed |= {"decided_by": "Zoë", "date": "2026-01-31", "link": "https://example.com/pull/1"}
     typed |= TEAM_FIELDS
     written = record(decide(answers), form="pr", **typed)
@@ -251,41 +251,43 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
     from lockcourse.checklist.model import catalogue
     from lockcourse.checklist.view.strings import strings
 
-    checklist, records, files = page.locator("lab-checklist"), [], {}
+    checklist, files = page.locator("lab-checklist"), {}
 
     def answer() -> None:
         while (choices := checklist.locator(".choices button")).count():
             choices.first.click()
 
-    def download(name: str) -> None:
-        checklist.locator("details").evaluate_all("folds => folds.forEach(f => f.open = true)")
-        checklist.get_by_label("Name of the operation").fill(name)
-        for key, label in strings()["team_fields"].items():
-            checklist.get_by_label(label).fill(f"{TEAM_FIELDS[key]} ({len(records) + 1})")
-        for file in "decision.md", "decision.json":
-            with page.expect_download() as event:
-                checklist.get_by_role("button", name=f"Download {file}").click()
-            files[file] = event.value.path().read_text("utf-8")
-        record = json.loads(files["decision.json"])
-        records.append(record.get("also", [record])[-1])  # the latest rule
+    def choose(recipe: str) -> None:
+        symptom = catalogue().recipes[recipe].symptom
+        checklist.get_by_label("Describe what goes wrong").fill(symptom)
+        checklist.get_by_role("button", name=symptom).first.click()
 
     checklist.scroll_into_view_if_needed()
-    symptom = catalogue().recipes["last_item_oversold"].symptom
-    checklist.get_by_label("Describe what goes wrong").fill(symptom)
-    checklist.get_by_role("button", name=symptom).first.click()
+    choose("deadlock_found")
+    for button in "This is not my situation", "Search again":  # The draft remembers that.
+        checklist.get_by_role("button", name=button).click()
+    choose("last_item_oversold")
     answer()
     checklist.get_by_label("Django").check()
     checklist.get_by_label("PostgreSQL").check()
     checklist.get_by_label("Redis is available").check()
     checklist.get_by_role("button", name="Continue").click()
-    download(RULES[0])
     checklist.locator(".second-rule button").first.click()
     answer()
-    download(RULES[1])
+    checklist.locator("details").evaluate_all("folds => folds.forEach(f => f.open = true)")
+    checklist.get_by_label("Name of the operation").fill(NAME)
+    for key, label in strings()["team_fields"].items():
+        checklist.get_by_label(label).fill(TEAM_FIELDS[key])
+    for file in "decision.md", "decision.json":
+        with page.expect_download() as event:
+            checklist.get_by_role("button", name=f"Download {file}").click()
+        files[file] = event.value.path().read_text("utf-8")
+    first = json.loads(files["decision.json"])
+    others = first.pop("also")
     link = checklist.get_by_role("link", name="on its own page").get_attribute("href")
     return {
         "link": link.rpartition("/")[2],
-        "records": records,
+        "records": [first, *others],
         "files": files,
         "storage": page.evaluate("({...localStorage})"),
     }
