@@ -257,6 +257,9 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
         while (choices := checklist.locator(".choices button")).count():
             choices.first.click()
 
+    def unfold() -> None:
+        checklist.locator("details").evaluate_all("folds => folds.forEach(f => f.open = true)")
+
     def choose(recipe: str) -> None:
         symptom = catalogue().recipes[recipe].symptom
         checklist.get_by_label("Describe what goes wrong").fill(symptom)
@@ -272,9 +275,10 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
     checklist.get_by_label("PostgreSQL").check()
     checklist.get_by_label("Redis is available").check()
     checklist.get_by_role("button", name="Continue").click()
+    unfold()
     checklist.locator(".second-rule button").first.click()
     answer()
-    checklist.locator("details").evaluate_all("folds => folds.forEach(f => f.open = true)")
+    unfold()
     checklist.get_by_label("Name of the operation").fill(NAME)
     for key, label in strings()["team_fields"].items():
         checklist.get_by_label(label).fill(TEAM_FIELDS[key])
