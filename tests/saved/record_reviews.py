@@ -17,7 +17,7 @@ OPENINGS = {
 def reviews(site: Path, scratch: Path) -> dict[str, Any]:
     """Return every possible answer, and each kind of review as the terminal and `site` save it."""
     from lockcourse.checklist.model import UNKNOWN
-    from lockcourse.checklist.review.loading import form, opening_questions
+    from lockcourse.checklist.review.loading import form, opening_questions, parts_of
     from lockcourse.command.checkup import chromium
     from tests.browser.conftest import QUIET
 
@@ -25,26 +25,28 @@ def reviews(site: Path, scratch: Path) -> dict[str, Any]:
     choices = {one.id: [*one.choices] for one in opening_questions()} | six
     # The last real choices overrule what the library fills in, so losing one changes the result.
     overruled = {key: values[-2] for key, values in six.items()}
+    # The terminal lists the two locks of Laravel's scheduler in a second menu.
+    menus = choices | {"lock": list(parts_of(""))}
     terminal, website = {}, {}
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium(), args=QUIET)
         for kind, opening in OPENINGS.items():
             rest = overruled if opening["symptom"] == "none" else {}
-            terminal[kind] = in_terminal(opening | rest, choices, scratch / kind)
+            terminal[kind] = in_terminal(opening | rest, menus, scratch / kind)
             with browser.new_page() as page:
                 page.goto((site / "notebooks/10c-your-own-case.html").as_uri())
                 website[kind] = in_chapter(page, opening, rest)
-    terminal["stopped-early"] = in_terminal({"lock": "symfony"}, choices, scratch / "stopped-early")
+    terminal["stopped-early"] = in_terminal({"lock": "symfony"}, menus, scratch / "stopped-early")
     return {"choices": choices, "terminal": terminal, "website": website}
 
 
 def in_terminal(
-    answers: dict[str, str], choices: dict[str, list[str]], folder: Path
+    answers: dict[str, str], menus: dict[str, list[str]], folder: Path
 ) -> dict[str, Any]:
     """Type these answers into `locklab decide --review`, and save under the default name."""
     from lockcourse.checklist import terminal
 
-    replies = [str(choices[key].index(value) + 1) for key, value in answers.items()]
+    replies = [str(menus[key].index(value) + 1) for key, value in answers.items()]
     if "symptom" not in answers:
         replies.append("s")  # shows the result early
     replies += ["s", "", "q"]
