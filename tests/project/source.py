@@ -2,6 +2,7 @@
 
 import ast
 import io
+import shutil
 import subprocess
 import tokenize
 from collections.abc import Iterator
@@ -22,6 +23,14 @@ def project_files() -> list[Path]:
         text=True,
     ).stdout
     return [ROOT / name for name in listed.split("\0") if name and (ROOT / name).is_file()]
+
+
+def copy_project(folder: Path) -> None:
+    """Copy what a clone would have, with the uncommitted changes."""
+    for file in project_files():
+        copy = folder / file.relative_to(ROOT)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(file, copy)
 
 
 def is_django_listing(path: Path) -> bool:

@@ -2,7 +2,6 @@
 
 import json
 import os
-import shutil
 import socket
 import subprocess
 import sys
@@ -14,7 +13,7 @@ import pytest
 
 from lockcourse.exercises.former import former_exercises
 from tests.lockcourse.workbook.test_copies import links
-from tests.project.source import PACKAGES, ROOT, project_files
+from tests.project.source import PACKAGES, ROOT, copy_project, project_files
 from tests.project.test_images import empty_environment, uv
 
 pytestmark = pytest.mark.needs("downloads")
@@ -229,10 +228,7 @@ def test_every_locklab_module_imports_in_the_light_install(tool):
 @pytest.mark.repeat
 def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path):
     repository = tmp_path / "repository"
-    for path in project_files():
-        there = repository / path.relative_to(ROOT)
-        there.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(path, there)
+    copy_project(repository)
     who = ["-c", "user.name=Someone", "-c", "user.email=someone@example.org"]
     for words in (["init", "-q"], ["add", "--all"], [*who, "commit", "-q", "-m", "all"]):
         subprocess.run(["git", *words], cwd=repository, check=True)

@@ -1,13 +1,12 @@
 """What a learner's first `python3 lab.py` installs is small, and is enough for every chapter."""
 
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-from tests.project.source import ROOT, project_files
+from tests.project.source import ROOT, copy_project
 
 pytestmark = pytest.mark.needs("downloads")
 
@@ -23,10 +22,7 @@ def run(project: Path, *command: str | Path) -> str:
 @pytest.fixture(scope="module")
 def project(tmp_path_factory):
     folder = tmp_path_factory.mktemp("first-run")
-    for file in project_files():
-        copy = folder / file.relative_to(ROOT)
-        copy.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(file, copy)
+    copy_project(folder)
     assert "Lock Lab: " in run(folder, sys.executable, "lab.py", "progress")
     kibibytes = int(run(folder, "du", "-sk", ".venv").split()[0])  # before a chapter adds bytecode
     assert kibibytes * 1024 < 500_000_000

@@ -9,7 +9,6 @@ They do not check that conda resolves the packages or that postBuild succeeds.
 import importlib.util
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 import tomllib
@@ -18,7 +17,7 @@ from pathlib import Path
 import pytest
 from packaging.specifiers import SpecifierSet
 
-from tests.project.source import ROOT
+from tests.project.source import ROOT, copy_project
 
 # Runs in a separate environment, to keep its 40 dependencies out of the lock file.
 REPO2DOCKER = "jupyter-repo2docker==2026.12.0"
@@ -73,19 +72,12 @@ def required_python() -> SpecifierSet:
 # --- Binder -------------------------------------------------------------------------------------
 
 
-def copy_tracked_files(folder: Path) -> None:
-    names = subprocess.check_output(["git", "ls-files", "-z"], cwd=ROOT, encoding="utf-8")
-    for name in names.split("\0")[:-1]:
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(ROOT / name, folder / name, follow_symlinks=False)
-
-
 @pytest.mark.repeat
 @on_linux
 @pytest.mark.needs("downloads")
 def test_repo2docker_uses_our_python_environment_and_post_build_script(tmp_path):
     # Binder gets a clone. repo2docker refuses links that leave the project, as those in .venv do.
-    copy_tracked_files(tmp_path)
+    copy_project(tmp_path)
     dry = ["repo2docker", "--no-build", "--debug", "--user-id=1000", "--user-name=reader", "."]
     run = ["tool", "run", "--python", sys.executable, "--from", REPO2DOCKER, *dry]
     ran = uv(*run, cwd=tmp_path, timeout=300)
