@@ -42,11 +42,11 @@ REDEEM = (
 
 def notebook_search(folder: Path, checkout: Path) -> Measurement:
     script = ROOT / "benchmarks/exploration.py"
-    return measure([sys.executable, str(script), "explore", "ABC", "1"], folder, checkout)
+    return measure([sys.executable, str(script)], folder, checkout)
 
 
 def lock_check(folder: Path, checkout: Path, library: str) -> Measurement:
-    return explore(lock_waits.prepare(folder, library, waits=True), folder, LIMIT_S, checkout)
+    return explore(lock_waits.prepare(folder, library), folder, LIMIT_S, checkout)
 
 
 def voucher(
@@ -71,7 +71,7 @@ def pull_request(folder: Path, checkout: Path, name: str) -> Measurement:
 
 def large_table(folder: Path, checkout: Path, rows: int, dialect: str = "mariadb") -> Measurement:
     (folder / "worker.php").write_text(databases.example_source())
-    (folder / "schema.sql").write_text(";\n".join(databases.shop_schema("touched", rows)))
+    (folder / "schema.sql").write_text(";\n".join(databases.shop_schema(rows)))
     arguments = ["php worker.php", "--sql=schema.sql", f"--dialect={dialect}", "--first"]
     return explore(arguments, folder, LIMIT_S, checkout)
 
