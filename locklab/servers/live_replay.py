@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import partial
 
-from locklab.engine.invariants.checks import Check
+from locklab.engine.invariants.checks import Check, violation_in_history
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import (
     CRASHED,
@@ -33,7 +33,7 @@ from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, step_of
 from locklab.engine.model.transitions import Completion, Transition, Turn
 from locklab.engine.program import Program, Setup
-from locklab.engine.replay import replay
+from locklab.engine.replay import executing, replay
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.runtime.process import Process
 from locklab.engine.search.reply_tree import Worker
@@ -148,7 +148,7 @@ class _LiveReplay:
         if self.violation is None and self.simulated.complete:
             self._set_location("The final check")
             self.redis.end_outage()  # final checks read the data even during an outage
-            self.violation = self._check_final_state()
+            self.violation = self._check_final_state() or self._check_history()
         self._expect_equal("the verdict", self.simulated.broken, self.violation)
         pending = {
             thread_name(worker_name, number): pending
@@ -380,6 +380,20 @@ class _LiveReplay:
                 lab.end(worker_name, final_outcome(*self._pending_actions(worker_name)))
             finding = self.program.checks.finding_in(lab)
         return finding if isinstance(finding, str) else None
+
+    def _check_history(self) -> str | None:
+        """Run the final checks that judge the steps, such as the comparison with serial runs.
+
+        They need a state space, so they run in the simulation. Its steps matched the server's.
+        """
+        if self.simulated.broken is None:
+            return None
+        schedule = [step.move for step in self.simulated.steps]
+        faults = [move.kind for move in schedule if move.is_fault]
+        with executing(self.program, faults) as execution:
+            for move in schedule:
+                execution.make(move)
+            return violation_in_history(execution.space, execution.state)
 
     def _expect_equal(self, what: str, simulated: object, real: object) -> None:
         if simulated != real:

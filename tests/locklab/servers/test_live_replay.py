@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from locklab import LabkitError, ScheduleError, replay
+from locklab import LabkitError, ScheduleError, replay, serializable_outcome
 from locklab.engine.model.commands import Command
 from locklab.engine.model.schedule import KINDS
 from locklab.engine.redis.private_apis import socket_of
@@ -42,7 +42,6 @@ def traces_of(name):
     return [*named, *enumerated_traces(case), *random_traces(case, each, seed=7)]
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_a_real_server_matches_the_simulation(server, name):
@@ -53,7 +52,7 @@ def test_a_real_server_matches_the_simulation(server, name):
         assert (real, str(real)) == (simulated, str(simulated))
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_schedules_cover_every_step_kind_and_both_verdicts():
     traces = [trace for name in CASES for trace in traces_of(name)]
     assert {step.move.kind for trace in traces for step in trace.steps} == set(KINDS)
@@ -90,6 +89,20 @@ def test_the_final_check_reads_the_real_server(server):
     trace = replay_on(server, naive, "A A A A A A B!", setup=account, check=check)
     assert trace.broken == "crashed {'A': 1} 0"
     assert asked == ["70", "70"]  # the simulation's, then the server's
+
+
+def test_an_invariant_that_compares_with_serial_runs_gives_its_verdict(server):
+    def count(me):
+        me.redis.set("n", int(me.redis.get("n") or 0) + 1)
+
+    assert "n is 1" in replay_on(server, count, "A B A B", check=serializable_outcome).broken
+    assert replay_on(server, count, "A A B B", check=serializable_outcome).broken is None
+
+
+def test_a_final_check_that_fails_only_in_the_simulation_is_a_disagreement(server):
+    verdicts = iter(["wrong in the simulation", None])
+    with pytest.raises(Disagreement, match="the verdict"):
+        replay_on(server, asks_again, "A B", check=lambda lab: next(verdicts))
 
 
 def test_a_command_runs_if_its_reply_is_lost_but_not_if_the_request_is(server):
