@@ -10,7 +10,8 @@ import pytest
 
 pytest_plugins = [
     "tests.tiers",
-    "tests.groups",
+    "tests.stacks",
+    "tests.timings",
     "tests.on_mysql",
     "tests.php_stacks",
     "tests.upstream_bugs",

@@ -1,66 +1,57 @@
-"""`python3 lab.py test`: translate its flags into one parallel pytest run."""
+"""`python3 lab.py test`: run pytest, in parallel if the run is a whole tier."""
 
-import argparse
 import os
 import subprocess
 import sys
 from contextlib import suppress
 
-from pytest import ExitCode
-
-from tests import changes
 from tests.requirements import ROOT
 
 CORES = os.cpu_count() or 1
+PYTEST = ["-m", "pytest"]
 #: `loadfile` keeps the cells of a notebook, and the tests that share a server, in one process.
 #: By default, it runs the files with the fewest tests last, and those are the slowest ones.
-PARALLEL = ["-q", "--dist=loadfile", "--no-loadscope-reorder", "--maxprocesses=8"]
-QUICK = [*PARALLEL, f"--numprocesses={CORES}", "--tier=default"]
+PARALLEL = [*PYTEST, "-q", "--dist=loadfile", "--no-loadscope-reorder", "--maxprocesses=8"]
+QUICK = [*PARALLEL, "--nbval", f"--numprocesses={CORES}"]
 #: More processes than cores, because many of these tests wait for a real server or a browser.
-SLOW = [*PARALLEL, f"--numprocesses={CORES + 1}", "--tier=full"]
-EVERYTHING = ["--nbval", "notebooks", "tests"]
-FULL = [*SLOW, "--tier=default", *EVERYTHING]
-SUITES = {
-    "--fast": [*QUICK, "-m", "not server"],
-    "--default": [*QUICK, *EVERYTHING],
-    "--full": FULL,
-    "--repeats": [*FULL, "--tier=repeats"],
-    "--all": [*FULL, "--tier=repeats", "--tier=all"],
-    "--full-only": SLOW,
+SLOW = [*PARALLEL, "--nbval", f"--numprocesses={CORES + 1}"]
+#: The stacks that apply to a whole process, and the tests that `--all` runs again on each of them.
+OTHER_STACKS = {
+    "Laravel 10 and Symfony 6.4, with the chapters' code": [
+        *(*SLOW, "--all", "--php=trixie"),
+        *("tests/notebooks", "tests/facts", "tests/lock_contract"),
+    ],
+    "Laravel 10 and Symfony 6.4, with the checklist's code on MySQL": [
+        *(*SLOW, "--all", "--php=trixie", "tests/lockcourse/checklist/patterns", "-k"),
+        "(laravel or symfony and not recommended) and not (postgresql or sqlite or mariadb)",
+    ],
+    "MySQL instead of MariaDB": [*SLOW, "--all", "--on-mysql", "tests/locklab/stores"],
+    "PGlite beside PostgreSQL": [
+        *(*PYTEST, "-q", "--all", "-p", "tests.lockcourse.publish.browser.sql_plugin"),
+        "tests/lockcourse/exercises",
+    ],
+    "a simulation of macOS": ["-m", "tests.project.as_on_macos", "-m", "tests"],
 }
 
 
 def main(arguments: list[str]) -> int:
-    """Expand `--changed` or the name of a suite, and pass all other arguments to pytest."""
-    parser = argparse.ArgumentParser("lab.py test", add_help=False, allow_abbrev=False)
-    parser.add_argument("--changed", metavar="REF")
-    options, others = parser.parse_known_args(arguments or ["--default"])
-    expanded = [word for given in others for word in SUITES.get(given, [given])]
-    if options.changed is None:
-        return run_pytest(expanded)
-    try:
-        selection = changes.select(changes.changed_paths(options.changed))
-    except changes.GitError as error:
-        parser.error(str(error))
-    return run_selection(selection, expanded)
+    """Pass the arguments to pytest, where `tiers.py` defines `--full` and `--all`."""
+    if not arguments:
+        return run(QUICK)
+    is_slow = "--full" in arguments or "--all" in arguments
+    status = run([*(SLOW if is_slow else PYTEST), *arguments])
+    if arguments == ["--all"]:
+        for name, command in OTHER_STACKS.items():
+            print(f"\nAgain, on {name}:", flush=True)
+            status = run(command) or status
+    return status
 
 
-def run_selection(selection: changes.Selection, arguments: list[str]) -> int:
-    """Run the default tier and, unless it fails, the selected groups' other tests."""
-    print(selection, flush=True)
-    first = run_pytest([*SUITES["--default"], *arguments])
-    if first not in (ExitCode.OK, ExitCode.NO_TESTS_COLLECTED):  # `-k` may match in one run only
-        return first
-    others = [*SUITES["--full-only"], "--tier=repeats", *selection.arguments(), *arguments]
-    second = run_pytest(others, LOCKLAB_PATTERNS=",".join(selection.patterns))
-    return first if second == ExitCode.NO_TESTS_COLLECTED else second
-
-
-def run_pytest(arguments: list[str], **variables: str) -> int:
+def run(arguments: list[str]) -> int:
     # Many container images turn the bytecode cache off. The tests start hundreds of interpreters,
     # and each would then compile the same libraries again.
-    environment = os.environ | {"PYTHONDONTWRITEBYTECODE": ""} | variables
-    return subprocess.call([sys.executable, "-m", "pytest", *arguments], cwd=ROOT, env=environment)
+    environment = os.environ | {"PYTHONDONTWRITEBYTECODE": ""}
+    return subprocess.call([sys.executable, *arguments], cwd=ROOT, env=environment)
 
 
 if __name__ == "__main__":

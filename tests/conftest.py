@@ -27,8 +27,6 @@ RUN_FIRST = (
     "tests/browser/test_book.py",
     "tests/project/",
     "tests/lockcourse/publish/browser/",
-    "tests/locklab/stores/mysql/test_mysql8.py",
-    "tests/lockcourse/checklist/patterns/test_laravel_10.py",
     "tests/lockcourse/checklist/pull_requests/",
     "tests/notebooks/test_execution.py",
 )

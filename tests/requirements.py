@@ -40,8 +40,7 @@ class Tier(IntEnum):
 
     DEFAULT = 0  # `lab.py test`
     FULL = 1  # `--full`, which is what .ci/run runs
-    REPEATS = 2  # `--repeats` and `--changed`: sweeps, long searches and other stacks
-    ALL = 3  # `--all`: tests that detect changes outside the project
+    ALL = 2  # `--all`: tests that detect changes outside the project
 
 
 @dataclass(frozen=True)

@@ -1,21 +1,19 @@
 """A pytest plugin that selects tests by tier and reports everything that did not run.
 
-A test belongs to the highest tier among its requirements (`requirements.py`) and its markers.
-A missing program skips the test, except when `--tier` names a later tier or in CI on Linux,
-where it fails the test.
+A test belongs to the highest tier among its requirements (`requirements.py`), and to `--full` if
+it is marked `slow`. A missing program skips the test, except with `--full` or `--all` or in CI on
+Linux, where it fails the test.
 """
 
 import os
 import sys
 from collections import Counter
-from collections.abc import Generator
 from typing import Any
 
 import pytest
 
 from tests.requirements import REQUIREMENTS, Tier, is_available
 
-MARKER_TIERS = {"slow": Tier.FULL, "repeat": Tier.REPEATS}
 #: Using one of these fixtures implies a requirement, so the test needs no marker for it.
 FIXTURE_NEEDS = {
     "amazon": "downloads",
@@ -29,35 +27,22 @@ FIXTURE_NEEDS = {
 DESELECTED = pytest.StashKey[dict[str, int]]()
 
 
-def repeat_unless(runs_in_ci: object) -> list[pytest.MarkDecorator]:
-    """Return the marks for one combination of a test's parameters."""
-    return [] if runs_in_ci else [pytest.mark.repeat]
-
-
 def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--full", action="store_true", help="run every test, as CI does")
     parser.addoption(
-        "--tier",
-        action="append",
-        default=[],
-        choices=[tier.name.lower() for tier in Tier],
-        help="run only the tests of this tier; repeatable "
-        "(default: every tier if you name paths, -k or -m, otherwise the default tier)",
-    )
-    parser.addoption(
-        "--portable",
+        "--all",
         action="store_true",
-        help="ignore the `slow` and `repeat` markers that have portable=True",
+        help="run every test on every stack, also with Firefox, Wine and the newest packages",
     )
 
 
-def requested_tiers(config: pytest.Config) -> set[Tier]:
-    return {Tier[name.upper()] for name in config.getoption("tier")}
-
-
-def selected_tiers(config: pytest.Config) -> set[Tier]:
+def selected_tier(config: pytest.Config) -> Tier:
+    """Naming a path, `-k` or `-m` selects among all the tests that CI runs."""
+    if config.getoption("all"):
+        return Tier.ALL
     has_paths = config.args_source == pytest.Config.ArgsSource.ARGS
     has_filter = config.getoption("keyword") or config.getoption("markexpr")
-    return requested_tiers(config) or (set(Tier) if has_paths or has_filter else {Tier.DEFAULT})
+    return Tier.FULL if config.getoption("full") or has_paths or has_filter else Tier.DEFAULT
 
 
 def needs_of(item: pytest.Item) -> set[str]:
@@ -82,30 +67,9 @@ def classify(item: pytest.Item) -> tuple[Tier, str]:
         for name, requirement in REQUIREMENTS.items()
         if name in needs
     ]
-    reasons += [
-        (MARKER_TIERS[marker.name], f"marked {marker.name}")
-        for marker in item.iter_markers()
-        if marker.name in MARKER_TIERS
-        and not (marker.kwargs.get("portable") and item.config.getoption("portable"))
-    ]
+    if item.get_closest_marker("slow"):
+        reasons.append((Tier.FULL, "marked slow"))
     return max(reasons, key=lambda reason: reason[0])
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_pycollect_makeitem() -> Generator[None, Any, Any]:
-    """Apply the `sample` marker here, so that `-k` and the tests' order cannot change a sample."""
-    items = yield  # for a test function, a list with each combination of its parameters
-    if isinstance(items, list) and items and (marker := items[0].get_closest_marker("sample")):
-        candidates = [item for item in items if classify(item)[0] == Tier.FULL]
-        for item in {*candidates} - {*evenly_spaced(candidates, *marker.args)}:
-            item.add_marker(pytest.mark.repeat)
-    return items
-
-
-def evenly_spaced(items: list[pytest.Item], count: int) -> list[pytest.Item]:
-    """For example, 3 of 9 items are the first, the fourth and the seventh."""
-    count = min(count, len(items))
-    return [items[index * len(items) // count] for index in range(count)]
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
@@ -115,16 +79,15 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    tiers = selected_tiers(config)
+    highest = selected_tier(config)
     selected, deselected = [], []
     reasons: Counter[str] = Counter()
     for item in items:
         tier, reason = classify(item)
-        if tier in tiers:
+        if tier <= highest:
             selected.append(item)
-            continue
-        deselected.append(item)
-        if tier > max(tiers):
+        else:
+            deselected.append(item)
             reasons[f"run by `lab.py test --{tier.name.lower()}`: {reason}"] += 1
     items[:] = selected
     config.hook.pytest_deselected(items=deselected)
@@ -147,7 +110,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         return
     message = "not installed: " + ", ".join(requirement.description for requirement in missing)
     linux_ci = os.environ.get("CI") == "true" and sys.platform == "linux"
-    if linux_ci or requested_tiers(item.config) - {Tier.DEFAULT}:
+    if linux_ci or item.config.getoption("full") or item.config.getoption("all"):
         tier = max(Tier.FULL, *(requirement.tier for requirement in missing))
         pytest.fail(f"{message}. On Debian, run `.ci/install {tier.name.lower()}`.", pytrace=False)
     pytest.skip(message)

@@ -18,14 +18,14 @@ defaults:
     shell: bash
 
 jobs:
-  # Only the site's own tests, with locked packages on a stable Debian, so that a new release of
+  # Only the tests of the site and the browser, with locked packages on a stable Debian, so that a new release of
   # Laravel or a problem on another platform cannot keep a course from being published.
   test:
     runs-on: ubuntu-26.04
     container:
       image: python:3.15-bookworm
       options: --init
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$PWD"
@@ -33,7 +33,9 @@ jobs:
         with:
           node-version: "26"
       - run: .ci/install website
-      - run: python3 lab.py test --repeats --group website
+      - run: >-
+          python3 lab.py test --full tests/browser
+          tests/lockcourse/publish/book tests/lockcourse/publish/browser tests/lockcourse/publish/site
 
   build:
     runs-on: ubuntu-26.04

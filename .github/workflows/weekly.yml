@@ -1,4 +1,4 @@
-# Runs every test, including those that follow other projects' releases.
+# Runs the tests on every stack, and those that follow other projects' releases.
 # GitHub disables a scheduled workflow after 60 days without activity in a public repository,
 # so the workflows that check and publish changes have no schedule.
 name: weekly

@@ -11,7 +11,6 @@ from tests.project.source import ROOT
 pytestmark = pytest.mark.browser
 
 
-@pytest.mark.repeat
 def test_the_checklist_is_served_as_a_standalone_page(browser, monkeypatch):
     monkeypatch.delenv("DISPLAY", raising=False)
     monkeypatch.delenv("WAYLAND_DISPLAY", raising=False)

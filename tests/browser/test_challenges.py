@@ -97,7 +97,6 @@ def test_a_challenge_is_won_and_its_fix_survives_the_attack(page):
     assert complaints(page) == []
 
 
-@pytest.mark.repeat
 def test_the_fix_gets_no_credit_for_a_schedule_that_did_no_harm(page):
     assert "Replayed on the fix:" in tap(page.locator("#stepper-goal"), "A", "fix")
 
@@ -115,7 +114,6 @@ def test_a_solution_that_was_shown_is_no_win(page):
     assert page.evaluate("events")[-2:] == ["solved", "answered"]
 
 
-@pytest.mark.repeat
 def test_a_win_that_leaves_the_shown_solution_counts(page):
     stepper = page.locator("#stepper-goal")
     tap(stepper, "solution")
@@ -125,7 +123,6 @@ def test_a_win_that_leaves_the_shown_solution_counts(page):
     assert "your win" not in stepper.inner_text().lower()
 
 
-@pytest.mark.repeat
 def test_a_win_on_the_shared_page_is_kept_but_the_linked_schedule_is_no_win(page, chapter):
     shared = (chapter.parents[1] / SHARED_PAGE).as_uri()
     stepper = page.locator("lab-stepper").first
@@ -187,7 +184,6 @@ def test_the_language_switch_keeps_the_schedule_and_the_focus_and_is_saved(page)
     expect(stepper.locator(".ll-code")).to_contain_text("def buy(")
 
 
-@pytest.mark.repeat
 def test_a_database_lock_shows_its_holder_until_the_commit(browser, tmp_path):
     worker, settings = chapter_stepper("05-let-the-database-decide", "(buy_pessimistic")
     files = steppers.be_the_scheduler(Place("c", "d"), worker, **settings).files

@@ -56,7 +56,6 @@ def test_answers_are_synchronized_in_both_directions(open_notebook, tmp_path):
     assert opened.page_errors == [] and opened.requests_elsewhere() == []
 
 
-@pytest.mark.repeat
 def test_a_record_opens_with_every_rule_and_python_saves_them_all(open_notebook, tmp_path):
     draft = two_rules()
     markdown, _ = draft.save(tmp_path / "job")

@@ -21,7 +21,6 @@ DEADLOCK = f"recipe=deadlock_found&deadlock_found.work=database&{STACK}"
 HARMLESS = f"{urlencode(RENEWAL)}&name=Import"
 
 
-@pytest.mark.repeat
 def test_the_checks_follow_the_causes(visit: Visit) -> None:
     page = visit("view=gaps&review=lock:laravel_job,symptom:stuck,cost:waste")
     steps = page.locator(".watch + h2 + ul > li")
@@ -67,7 +66,6 @@ def test_a_rejected_situation_is_not_offered_again(visit: Visit) -> None:
     expect(offer).to_have_count(1)
 
 
-@pytest.mark.repeat
 def test_a_rejected_situation_is_no_neighbour(visit: Visit) -> None:
     deadlock, waits = RECIPES["deadlock_found"].symptom, RECIPES["lock_wait_timeout"].symptom
     page = visit(DEADLOCK)
@@ -76,7 +74,6 @@ def test_a_rejected_situation_is_no_neighbour(visit: Visit) -> None:
     expect(page.get_by_role("button", name=deadlock)).to_have_count(0)
 
 
-@pytest.mark.repeat
 def test_an_answer_does_not_lead_back_to_a_rejected_result(visit: Visit) -> None:
     page = visit(f"recipe=charged_twice&{STACK}")
     press(page, "This is not my situation", "A double click")
@@ -120,7 +117,6 @@ def test_a_review_replaces_the_result_that_it_contradicts(visit: Visit) -> None:
     assert "name=Import" in page.url
 
 
-@pytest.mark.repeat
 def test_a_result_stays_only_while_its_review_agrees(visit: Visit) -> None:
     review_with_cost(page := visit(HARMLESS), "Wasted work")
     press(page, RECIPES["lock_expires_mid_job"].symptom)

@@ -44,7 +44,7 @@ labkit.timeline(labkit.replay(count, "A B " * 5))
 """
 
 
-@pytest.fixture(params=["lab_server", pytest.param("notebook_server", marks=pytest.mark.repeat)])
+@pytest.fixture(params=["lab_server", "notebook_server"])
 def program(request):
     return request.param
 
@@ -89,7 +89,6 @@ def saved_widget():
     return new_code_cell("import labkit", outputs=[new_output("display_data", data)])
 
 
-@pytest.mark.repeat
 def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapter):
     verdict = "display('top'); print('line\\n' * 80)"
     prose = [new_markdown_cell("A paragraph.\n\n" * 15), new_markdown_cell(PROSE)]
@@ -113,7 +112,6 @@ def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapt
     expect(page.locator(".jp-OutputArea").get_by_text("'top'")).to_be_in_viewport()
 
 
-@pytest.mark.repeat
 def test_shift_enter_shows_the_text_below_a_tall_output_before_moving_on(page, open_chapter):
     tall = new_code_cell("import labkit\nprint('line\\n' * 80)")
     texts = ("The conclusion.", PROSE)
@@ -259,7 +257,6 @@ def long_chapter(last="print('The last output')"):
     return [new_code_cell(tall), *map(new_markdown_cell, texts), *map(new_code_cell, (tall, last))]
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("label", ["Run All Cells", "Restart Kernel and Run All Cells"])
 def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chapter, label):
     cells = long_chapter("1 / 0")
@@ -305,7 +302,6 @@ def check_that_an_error_stops_cells_that_reach_the_kernel_late(page):
     expect(page.locator(".jp-Notebook-ExecutionIndicator")).to_have_attribute("data-status", "idle")
 
 
-@pytest.mark.repeat
 def test_run_all_holds_a_growing_output_and_withdraws_its_notice(page, open_chapter):
     short = new_output("stream", text="line\n" * 8)
     growing = new_code_cell("print('line\\n' * 80)  # labkit", outputs=[short])
@@ -327,7 +323,6 @@ def test_run_all_holds_a_growing_output_and_withdraws_its_notice(page, open_chap
     expect(notice).to_have_count(0)
 
 
-@pytest.mark.repeat
 def test_a_failure_in_a_folded_answer_can_be_shown(page, open_chapter):
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
@@ -340,7 +335,6 @@ def test_a_failure_in_a_folded_answer_can_be_shown(page, open_chapter):
     expect(page.get_by_text("division by zero")).to_be_in_viewport()
 
 
-@pytest.mark.repeat
 def test_run_all_stays_at_the_top_until_the_reader_scrolls(page, open_chapter):
     open_chapter(*long_chapter())
     run_from_the_menu(page)
@@ -353,7 +347,6 @@ def test_run_all_stays_at_the_top_until_the_reader_scrolls(page, open_chapter):
     expect(page.get_by_text("A cell failed")).to_have_count(0)
 
 
-@pytest.mark.repeat
 def test_an_error_in_the_extension_does_not_stop_run_all(page, open_chapter):
     open_chapter(*long_chapter())
     page.evaluate("() => { Array.prototype.findLast = () => { throw new Error('broken'); }; }")
@@ -379,7 +372,6 @@ def run_from_the_hour(page, open_chapter):
     return run
 
 
-@pytest.mark.repeat
 def test_shift_enter_shows_tall_code_before_running_it(page, open_chapter):
     code = new_code_cell("# labkit\n" * 20 + "middle = 6\n" + "#\n" * 12 + "print('It is', 6 * 7)")
     open_chapter(new_markdown_cell("A paragraph.\n\n" * 12), code, new_markdown_cell(PROSE))
@@ -393,7 +385,6 @@ def test_shift_enter_shows_tall_code_before_running_it(page, open_chapter):
     expect(page.get_by_text("It is 42")).to_be_in_viewport()
 
 
-@pytest.mark.repeat
 def test_the_decisive_step_of_a_won_challenge_is_in_view(page, run_from_the_hour):
     run_from_the_hour("no-lock", "naive-lock", "challenge-naive")
     page.get_by_label("Schedule", exact=True).fill("A B " * 5)
@@ -402,7 +393,6 @@ def test_the_decisive_step_of_a_won_challenge_is_in_view(page, run_from_the_hour
     expect(page.locator("svg text", has_text="overwrites A's write")).to_be_in_viewport(ratio=0.99)
 
 
-@pytest.mark.repeat
 def test_the_lease_picture_follows_a_slider_that_is_still_held(page, run_from_the_hour):
     run_from_the_hour("sliders")
     picture = page.locator(".ll-lease svg[role=img]")
@@ -416,7 +406,6 @@ def test_the_lease_picture_follows_a_slider_that_is_still_held(page, run_from_th
     page.mouse.up()
 
 
-@pytest.mark.repeat
 def test_the_lease_sliders_stay_in_view_with_four_workers(page, run_from_the_hour):
     run_from_the_hour("sliders")
     page.get_by_role("slider").nth(3).press("End")
@@ -424,7 +413,6 @@ def test_the_lease_sliders_stay_in_view_with_four_workers(page, run_from_the_hou
     expect(page.locator(".ll-lease")).to_be_in_viewport(ratio=0.98)
 
 
-@pytest.mark.repeat
 def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapter):
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
@@ -445,7 +433,6 @@ def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapte
     assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
 
 
-@pytest.mark.repeat
 def test_the_conclusion_of_a_prediction_appears_when_the_reader_answers(page, open_chapter):
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
@@ -462,7 +449,6 @@ def test_the_conclusion_of_a_prediction_appears_when_the_reader_answers(page, op
     expect(conclusion).to_be_visible()
 
 
-@pytest.mark.repeat
 def test_the_php_scripts_of_chapter_09_are_highlighted_as_php(page, open_chapter):
     chapter = nbformat.read(ROOT / "notebooks" / "09-test-and-watch.ipynb", 4)
     scripts = [cell.source for cell in chapter.cells if 'r"""<?php' in cell.source]
@@ -474,14 +460,12 @@ def test_the_php_scripts_of_chapter_09_are_highlighted_as_php(page, open_chapter
     expect(keywords).to_have_count(3, timeout=20_000)
 
 
-@pytest.mark.repeat
 def test_a_chart_is_described_by_its_data(page, open_chapter):
     open_chapter(new_code_cell(CHART))
     page.evaluate(RUN_ALL)
     page.get_by_role("img", name="18 lost locks").wait_for()
 
 
-@pytest.mark.repeat
 def test_shift_enter_leaves_an_answer_folded_but_runs_it(page, open_chapter):
     cells = [
         new_markdown_cell("The start."),
@@ -507,7 +491,6 @@ def test_shift_enter_leaves_an_answer_folded_but_runs_it(page, open_chapter):
     expect(active).to_contain_text("7 * 10")
 
 
-@pytest.mark.repeat
 def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, open_chapter):
     note, button = page.get_by_text(NOTE), page.get_by_role("button", name="A: GET")
     open_chapter(saved_widget(), new_code_cell(STEPPER))
@@ -528,7 +511,6 @@ def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, o
     assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted")
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("program", ["lab_server"])  # Jupyter Notebook links to the raw file
 def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, open_chapter):
     section = "## Laravel's `Cache` locks\n\n[chapter 01](../notebooks/01.ipynb)"
@@ -539,7 +521,6 @@ def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, ope
     assert "/my-notebooks/01.ipynb" in page.get_by_text("chapter 01").get_attribute("href")
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "statement",
     [
@@ -565,7 +546,6 @@ def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter, st
     expect(page.get_by_role("dialog")).to_have_count(0)
 
 
-@pytest.mark.repeat
 def test_run_all_continues_after_an_error_in_a_folded_answer(page, open_chapter):
     cells = [
         new_code_cell("import labkit  # predict()"),
@@ -579,7 +559,6 @@ def test_run_all_continues_after_an_error_in_a_folded_answer(page, open_chapter)
     expect(page.get_by_text("ZeroDivisionError").first).not_to_be_visible()
 
 
-@pytest.mark.repeat
 def test_a_link_to_a_former_section_shows_its_anchor(page, open_chapter, clone):
     cells = ("import labkit", PROSE, PROSE, '<a id="Former-section"></a>It has moved.', PROSE)
     target = new_notebook(cells=[new_markdown_cell(text) for text in cells], metadata=METADATA)
@@ -592,7 +571,6 @@ def test_a_link_to_a_former_section_shows_its_anchor(page, open_chapter, clone):
     expect(page.get_by_role("paragraph").get_by_text("It has moved.")).to_be_in_viewport()
 
 
-@pytest.mark.repeat
 def test_the_recorded_challenge_opens_in_a_tab_where_it_can_be_won(page, open_chapter, clone):
     (clone / "my-notebooks" / challenge.NAME).write_text(challenge.page(), "utf-8")
     open_chapter(new_code_cell("import labkit"), new_markdown_cell(f"[Play]({challenge.NAME})"))

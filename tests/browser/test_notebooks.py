@@ -1,4 +1,4 @@
-"""Every notebook runs to completion in a real JupyterLab. In CI, nbval runs their code."""
+"""Every notebook runs to completion in a real JupyterLab."""
 
 import pytest
 
@@ -6,7 +6,7 @@ from tests.browser.conftest import READY, RUN_ALL
 from tests.browser.helpers import STEPPER, notebook
 from tests.project.source import ROOT
 
-pytestmark = [pytest.mark.browser, pytest.mark.repeat]
+pytestmark = pytest.mark.browser
 NAMES = sorted(path.name for path in (ROOT / "notebooks").glob("*.ipynb"))
 NO_WIDGET = ("Error displaying widget", "Loading widget", "Error creating widget")
 

@@ -269,7 +269,7 @@ class Walk:
 
 @pytest.mark.parametrize(
     ("seed", "length"),
-    [(0, 60), *(pytest.param(seed, 200, marks=pytest.mark.repeat) for seed in range(1, 4))],
+    [(0, 60), *((seed, 200) for seed in range(1, 4))],
 )
 def test_no_action_loses_or_contradicts_an_input(
     visit: Callable[..., Page], seed: int, length: int

@@ -54,7 +54,6 @@ def page(browser):
         yield page
 
 
-@pytest.mark.repeat
 def test_no_stored_picture_is_black_without_its_styles(page):
     pictures = list(stored_pictures())
     assert len(pictures) > 50

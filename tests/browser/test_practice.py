@@ -29,7 +29,6 @@ def language(page):
     return name
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(("name", "code"), [("week", "php"), ("month", "python")])
 def test_a_round_explains_each_answer_at_once_and_keeps_it(visit, name, code):
     page = visit(f"{PRACTICE}?language={code}#{name}")
@@ -58,7 +57,6 @@ def test_a_round_explains_each_answer_at_once_and_keeps_it(visit, name, code):
     assert complaints(page, f"#{name}") == []
 
 
-@pytest.mark.repeat
 def test_a_line_is_chosen_by_clicking_its_code_but_not_by_a_double_click_on_the_verdict(visit):
     page = visit(f"{PRACTICE}?language=php")
     change = pull_request(page, UNSAFE)
@@ -82,7 +80,6 @@ def test_a_line_is_chosen_by_clicking_its_code_but_not_by_a_double_click_on_the_
     )
 
 
-@pytest.mark.repeat
 def test_the_language_comes_from_the_link_then_the_last_choice_then_the_checklist(visit):
     page = visit(f"{PRACTICE}?language=cobol")
     assert language(page) == "Python"
@@ -98,7 +95,6 @@ def test_the_language_comes_from_the_link_then_the_last_choice_then_the_checklis
     assert language(page) == "Python"
 
 
-@pytest.mark.repeat
 def test_without_javascript_the_answers_are_in_folds(browser, book):
     with browser.new_page(java_script_enabled=False) as page:
         page.goto((book / PRACTICE).as_uri())

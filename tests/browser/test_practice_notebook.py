@@ -13,7 +13,6 @@ def press(output, label):
     output.get_by_role("button", name=label, exact=True).first.press("Enter")
 
 
-@pytest.mark.repeat
 def test_both_rounds_can_be_played_by_keyboard(open_notebook, tmp_path):
     cells = [f"from labkit import practice\npractice({name!r})" for name in ROUNDS]
     opened = open_notebook(notebook(tmp_path, *cells))

@@ -29,7 +29,6 @@ BELOW_THE_FIRST_SCREEN = """(fragments) => fragments.filter((fragment) => {
 })"""
 
 
-@pytest.mark.repeat
 def test_another_situation_keeps_the_text(visit: Visit) -> None:
     page = visit(IMPORT)
     press(page, "This is not my situation", "Search again")
@@ -39,7 +38,6 @@ def test_another_situation_keeps_the_text(visit: Visit) -> None:
     expect(page.get_by_label("Name of the operation")).to_have_value("Import")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("suffix", ["json", "md"])
 def test_a_record_is_opened_and_saved_with_every_rule(visit: Visit, tmp_path, suffix: str) -> None:
     page, draft, reopened = visit(), two_rules(), Draft()
@@ -66,7 +64,6 @@ def test_any_rule_can_be_removed(visit: Visit) -> None:
     expect(page.get_by_role("button", name="Remove this rule")).to_have_count(0)
 
 
-@pytest.mark.repeat
 def test_the_stack_is_not_guessed_and_a_patterns_link_has_it(visit: Visit) -> None:
     page = visit("view=unique_constraint")
     expect(page.get_by_label("Framework")).to_have_value("unknown")
@@ -79,7 +76,6 @@ def test_the_stack_is_not_guessed_and_a_patterns_link_has_it(visit: Visit) -> No
     assert "stack_framework=laravel" in page.url
 
 
-@pytest.mark.repeat
 def test_a_phone_has_large_targets_and_one_verdict_for_three_rules(visit: Visit) -> None:
     others = STOCK, next(paths("balance_overdrawn"))
     page = visit(f"{IMPORT}&{urlencode([('also', urlencode(one)) for one in others])}")
@@ -94,7 +90,6 @@ def test_a_phone_has_large_targets_and_one_verdict_for_three_rules(visit: Visit)
     assert page.evaluate("document.documentElement.scrollWidth") == 375
 
 
-@pytest.mark.repeat
 def test_a_phone_shows_the_verdict_on_the_first_screen(visit: Visit) -> None:
     page = visit()
     page.set_viewport_size({"width": 375, "height": 667})

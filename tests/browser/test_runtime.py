@@ -108,7 +108,6 @@ print(reply.partition(b" stack traceback:")[0].rstrip())  # lupa adds one, but R
 """
 
 
-@pytest.mark.sample(4)
 @pytest.mark.parametrize("script", LUA_SCRIPTS)
 def test_a_lua_script_gets_the_same_reply(page, script):
     assert_same_as_native(page, f"SCRIPT = {script!r}{EVAL}")
@@ -250,7 +249,6 @@ def test_what_the_browser_lacks_cannot_be_checked(page, source, reason):
     assert reason in output["data"]
 
 
-@pytest.mark.repeat
 def test_a_session_recovers_from_a_failed_download_and_from_stop(browser, site, site_url):
     with browser.new_context() as context:
         context.set_default_timeout(300_000)
@@ -311,7 +309,6 @@ def saved_outputs(source, definitions, outputs):
     return converted
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("chapter", sorted(CHAPTERS))
 def test_every_runnable_cell_gives_its_saved_output(page, chapter):
     runnable = [cell for cell in code_cells(chapter) if not obstacle(*cell[:2])]

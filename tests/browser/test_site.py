@@ -204,7 +204,6 @@ def assert_same(stepper, seen):
             assert (str(ours.move), ours.text, ours.enabled) == (move, text, enabled)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("name", COMPARED)
 def test_the_page_matches_the_python_stepper_after_every_step(name, scripts):
     case, page = faults.named(name), scripts
@@ -307,7 +306,6 @@ def test_a_bug_page_shows_its_story_code_and_fix_with_the_controls_on_the_first_
     assert "pipe.multi()" in page.locator(".ll-code:visible").inner_text()
 
 
-@pytest.mark.repeat
 def test_a_bug_page_leads_to_the_design_for_the_case_that_it_shows(visit):
     designs = {"late-delete": "Redis lock with a TTL", "force-release": "Release only a lock that"}
     for name, heading in designs.items():
@@ -320,7 +318,6 @@ def test_a_bug_page_leads_to_the_design_for_the_case_that_it_shows(visit):
         expect(page.get_by_role("heading", level=1)).to_have_text([faults.named(name).title])
 
 
-@pytest.mark.repeat
 def test_back_leads_to_the_bug_only_from_the_design_that_it_opened(visit):
     page = visit("decide.html?bug=F04.late-delete#view=redis_lock")
     page.get_by_label("Framework").select_option("laravel")
@@ -429,7 +426,6 @@ def test_old_catalogue_links_are_redirected(visit):
     page.wait_for_url("**/faults.html#F04")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(("button", "begin"), [("SVG", b"<svg "), ("PNG", b"\x89PNG")])
 def test_one_button_saves_the_picture_and_offers_its_caption(visit, button, begin):
     page = visit("cases/F04.html#AAtBA")
@@ -453,7 +449,6 @@ STRICT_CLIPBOARD = """() => {
 }"""
 
 
-@pytest.mark.repeat
 def test_the_caption_is_copied_before_the_picture_is_rendered(visit):
     page = visit("cases/F04.html#AAtBA")
     page.evaluate(STRICT_CLIPBOARD)
@@ -477,7 +472,6 @@ def test_the_site_works_in_firefox_without_network_requests(site, tab):
     assert {urlsplit(url).scheme for url in tab.requests} <= {"file", "data", "blob"}
 
 
-@pytest.mark.repeat
 def test_a_rejection_in_the_quiz_counts_only_with_the_faulty_line(visit):
     page = visit("quiz.html")
     for title, line, mark in [
@@ -494,7 +488,6 @@ def test_a_rejection_in_the_quiz_counts_only_with_the_faulty_line(visit):
     assert complaints(page) == []
 
 
-@pytest.mark.repeat
 def test_the_quiz_explains_the_bug_and_links_to_a_similar_example(visit):
     page = visit("quiz.html")
     change = page.get_by_role("region", name="Release a lock")
@@ -504,7 +497,6 @@ def test_the_quiz_explains_the_bug_and_links_to_a_similar_example(visit):
     assert "deleted a lock held by B" in status_of(page).inner_text()
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "address", ["cases/F04.html#AAtBA", "quiz.html", "index.html", "faults.html", "404.html"]
 )

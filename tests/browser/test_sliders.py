@@ -8,7 +8,7 @@ from lockcourse.bugs.lease import lease_run
 from lockcourse.bugs.lease_picture import lease_picture
 from tests.browser.helpers import notebook
 
-pytestmark = [pytest.mark.browser, pytest.mark.repeat]
+pytestmark = pytest.mark.browser
 
 SLIDERS = """
 from labkit import lease_sliders

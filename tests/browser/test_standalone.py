@@ -127,7 +127,6 @@ def test_a_page_that_cannot_be_lost_is_a_walkthrough():
     assert "<h1>Challenge: " in document()
 
 
-@pytest.mark.repeat
 def test_a_won_page_is_accessible(page):
     press(page, "Tab", "b", "a")
     assert complaints(page, "main") == []

@@ -7,7 +7,7 @@ import pytest
 from tests.browser.helpers import complaints, notebook
 from tests.project.source import ROOT
 
-pytestmark = [pytest.mark.browser, pytest.mark.repeat]
+pytestmark = pytest.mark.browser
 
 SCHEDULER = """
 from lockcourse.bugs import named

@@ -59,7 +59,6 @@ def saved_rules(page: Page) -> list[dict[str, Any]]:
     return [first, *first.get("also", [])]
 
 
-@pytest.mark.repeat
 def test_the_text_survives_going_back_and_choosing_the_situation_again(visit: Visit) -> None:
     page = visit()
     page.get_by_role("textbox").fill("oversold last item")
@@ -75,7 +74,6 @@ def test_the_text_survives_going_back_and_choosing_the_situation_again(visit: Vi
     expect(page.get_by_label(NAME)).to_have_value("Checkout")
 
 
-@pytest.mark.repeat
 def test_a_corrected_cost_overrules_every_rule_that_came_from_the_lock(visit: Visit) -> None:
     review(page := visit("view=review"), "Wasted work")
     design_for(page, EXPIRES)
@@ -93,7 +91,6 @@ def test_a_corrected_cost_overrules_every_rule_that_came_from_the_lock(visit: Vi
     assert rule["answers"]["recipe"] == "balance_overdrawn"
 
 
-@pytest.mark.repeat
 def test_an_answer_that_names_lasting_damage_corrects_the_cost_too(visit: Visit) -> None:
     harmless = RENEWAL | {"review": "lock:laravel_lock,symptom:overlap,cost:waste"}
     page = visit(link(harmless | {"ask": "lock_expires_mid_job.harm"}, harmless))
@@ -121,7 +118,6 @@ def test_rules_with_their_own_stack_and_text_open_whole_and_can_be_joined(visit:
     assert rules == [("Import", "Maria", "symfony"), ("Shelf", None, "symfony")]
 
 
-@pytest.mark.repeat
 def test_a_saved_rule_that_its_review_overrules_stays_with_a_warning(visit: Visit) -> None:
     page = visit(link(RENEWAL | {"review": "symptom:overlap,cost:database"}, STOCK))
     press(page, "Switch to")
@@ -129,7 +125,6 @@ def test_a_saved_rule_that_its_review_overrules_stays_with_a_warning(visit: Visi
     assert len(saved_rules(page)) == 2
 
 
-@pytest.mark.repeat
 def test_a_rejection_keeps_the_review_and_holds_for_a_second_rule(visit: Visit) -> None:
     review(page := visit("view=review"), "wrong balance")
     fix = page.locator(".causes > details", has_text=EXPIRES).first
@@ -145,7 +140,6 @@ def test_a_rejection_keeps_the_review_and_holds_for_a_second_rule(visit: Visit) 
     expect(page.locator(".hits")).not_to_contain_text(RECIPES["lock_expires_mid_job"].symptom)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("suffix", ["md", "json"])
 def test_a_record_reopens_on_the_rule_that_was_shown(visit: Visit, suffix: str) -> None:
     page = visit(link(RENEWAL | {"current": "1"}, STOCK))

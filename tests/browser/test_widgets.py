@@ -47,7 +47,6 @@ def choose_a_ttl(page):
     page.get_by_text('"20.000" is ambiguous or not a number').wait_for()
 
 
-@pytest.mark.repeat
 def test_widgets_are_keyboard_operable_and_accessible(open_notebook, tmp_path):
     opened = open_notebook(notebook(tmp_path, *CELLS))
     page = opened.page

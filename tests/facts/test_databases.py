@@ -63,7 +63,7 @@ LOCKS = {
 }
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("database", LOCKS)
 def test_named_locks_outlive_a_rollback(database, real):
     there, (take, free, left) = real(database), LOCKS[database]

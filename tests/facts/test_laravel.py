@@ -67,7 +67,6 @@ def laravel(settings, proxy, tmp_path):
 RESTOCK = r"$app->make(Illuminate\Console\Scheduling\Schedule::class)->events()[0]->run($app);"
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("write", "stocks"),
     [("DB::table('products')->increment('stock', 10);", {110, 120}), (RESTOCK, {100, 110})],

@@ -22,7 +22,6 @@ def test_only_advice_that_preserves_the_label_is_followed():
     assert advised_options(report) == ["--ignore=log:*", "--ignore=db.logs"]
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("php", "mariadb", "virtual-time")
 @pytest.mark.parametrize("buggy", [False, True], ids=["correct", "buggy"])
 @pytest.mark.parametrize("pattern", ["affected-rows", "extension", "lease"])
@@ -31,7 +30,6 @@ def test_verdict_matches_the_known_answer(pattern, buggy, tmp_path):
     assert result.grade == "right", result.report
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "mariadb", "virtual-time")
 def test_a_second_unseeded_token_keeps_its_number_when_a_violation_is_confirmed(tmp_path):
     job = generate(2, 91)

@@ -12,13 +12,11 @@ def lost_outcomes(question, folder):
     return search(job, folder, "off").outcomes - search(job, folder, "auto").outcomes
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("question", ["distinct", "upsert", "duration"])
 def test_the_reduced_search_reaches_every_outcome(question, tmp_path):
     assert not lost_outcomes(question, tmp_path)
 
 
-@pytest.mark.repeat
 def test_an_overlooked_comparison_loses_an_outcome(tmp_path, monkeypatch):
     monkeypatch.setattr("locklab.engine.search.time_use.may_compare", lambda *_: False)
     assert lost_outcomes("view", tmp_path)

@@ -4,17 +4,15 @@ import pytest
 
 from tests.generated_locks.generator import NAMES, USES, Program, generate
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
-@pytest.mark.repeat
 def test_one_lock_of_each_use_gets_no_false_verdict():
     grades = {str(program): program.grade() for program in generate(len(USES), seed=1)}
     others = {name: grade for name, grade in grades.items() if grade != "right"}
     assert set(others.values()) <= {"undecided"} and len(others) <= 3, others
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("work", ["push", "insert", "set", "hset"])
 @pytest.mark.parametrize(
     "use", ["ignores_refusal", "works_after_error", "only_last_lock_counts", "no_second_check"]

@@ -280,8 +280,7 @@ def test_invalid_settings_are_rejected(settings, error):
 # -- cases ----------------------------------------------------------------------------------------
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sampled(BOUNDS), ids=lambda case: case.name)
 def test_case_counts_and_counterexamples_match_the_catalogue(case):
     model = search(of_case(case))
@@ -294,7 +293,6 @@ def test_case_counts_and_counterexamples_match_the_catalogue(case):
     assert page.hint(right).startswith("The invariant holds in every schedule (")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("case", sampled(VARIED), ids=lambda case: case.name)
 def test_random_steps_never_raise_undo_is_exact_and_hints_are_correct(case):
@@ -435,7 +433,7 @@ def test_counts_match_explore():
     assert f"{found.violating:,} of {found.schedules:,} schedules" in page.counts(model)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_search_yields_between_time_slices(monkeypatch):
     """The fake clock advances one second per reading, so a slice is ten search steps."""
     clock = SimpleNamespace(perf_counter=itertools.count().__next__)

@@ -9,7 +9,7 @@ from labkit import be_the_scheduler, postgres, shop
 from locklab.engine.model.errors import LabkitError
 from tests.labkit.test_stepper_view import Screen
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 GOAL = "Get two items for the price of <one>."
 ATTACK = "A A t B B B A"
@@ -163,7 +163,6 @@ def test_one_of_several_hidden_schedules_is_chosen_without_showing_which(monkeyp
     assert (first.schedule, second.schedule) == ("A?", "A~")
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("postgresql")
 def test_a_deadlock_can_be_found_and_lock_ordering_blocks_the_attack():
     def stock(lab):

@@ -15,7 +15,7 @@ from lockcourse.workbook.files import MODE_VARIABLE, RECORD
 from tests.labkit.test_stepper_view import Screen, screen
 from tests.project.source import ROOT
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 LEASE = "03-outlive-your-lease", "beat-lease"
 
 

@@ -12,7 +12,7 @@ from locklab.engine.runtime import time_limit
 from locklab.engine.search.store_states import StoreStates
 from tests.labkit.test_stepper_challenge import ATTACK, banner, buy_atomically, challenge
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def move_on():
@@ -39,7 +39,6 @@ def test_old_challenges_close_and_forget_their_stores(monkeypatch):
     assert not any(reference() for reference in created)
 
 
-@pytest.mark.repeat(portable=True)
 def test_an_old_challenge_plays_like_a_new_one():
     def play(between_clicks):
         s = challenge(ATTACK[:-2], fix=buy_atomically)
@@ -59,7 +58,6 @@ def test_an_old_challenge_plays_like_a_new_one():
         pytest.param(mariadb, marks=pytest.mark.needs("mariadb")),
     ],
 )
-@pytest.mark.repeat
 def test_an_old_challenge_resumes_inside_a_transaction(database):
     def setup(lab):
         lab.shared.db = database(

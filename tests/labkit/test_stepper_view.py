@@ -21,7 +21,7 @@ from tests.labkit.traces import (
     sampled,
 )
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 VIEW = "application/vnd.jupyter.widget-view+json"
 
@@ -185,7 +185,6 @@ def test_a_case_supplies_its_worker_invariant_and_bounds():
     assert any("A!" in text for text in s.lines[0])
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("case", sampled(every()), ids=lambda case: case.name)
 def test_every_case_can_be_shown(case):
     s = Screen(be_the_scheduler(case))

@@ -10,7 +10,7 @@ import pytest
 from lockcourse.checklist.code.rendering import render
 from tests.lock_contract.server import Server
 
-pytestmark = [pytest.mark.needs("redis-server"), pytest.mark.repeat]
+pytestmark = pytest.mark.needs("redis-server")
 APPLICATION = """
 import celery.signals, logging, sys
 from unittest.mock import Mock

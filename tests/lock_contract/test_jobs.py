@@ -14,7 +14,6 @@ from lockcourse.checklist.shared_texts import shared_text
 from tests.lock_contract.listings import LISTINGS, find
 from tests.lock_contract.rules import FAULTS_BEFORE
 from tests.lock_contract.worker import Worker
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("current-php", "redis-server")
 OUTAGE_SECONDS = 30
@@ -52,10 +51,7 @@ for name, recipe, released_by in [
     )
 
 
-IN_CI = {"redis_lock-requeue-python", "redis_lock-requeue-laravel"}
-each_job = pytest.mark.parametrize(
-    "name", [pytest.param(one, marks=repeat_unless(one in IN_CI)) for one in JOBS]
-)
+each_job = pytest.mark.parametrize("name", JOBS)
 
 
 @each_job
@@ -67,7 +63,6 @@ def test_a_failover(name, server):
         assert (outcome.error, outcome.result, outcome.runs) == ("", normal.result, normal.runs)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("name", [one for one in JOBS if "OUTAGE_SECONDS" in JOBS[one].source])
 def test_timeouts_count_towards_the_deadline(name, server):
     listing = LISTINGS[name]

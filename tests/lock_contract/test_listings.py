@@ -10,15 +10,12 @@ from lockcourse.checklist.code.folders import code_file, code_ids, languages, re
 from tests.lock_contract.listings import ENTRIES, LISTINGS, SNIPPETS, find
 from tests.lock_contract.rules import Contract
 from tests.lock_contract.worker import Worker
-from tests.reruns import TIMEOUT_S, rerun
-from tests.tiers import repeat_unless
 
-IN_CI = [f"redis_lock/busy_reply-{stack}" for stack in ("laravel", "symfony", "php", "python")]
 ACQUIRES = re.compile(r"Cache::lock|\.lock\(|createLock\(|= acquireLock\(")
 needs_servers = pytest.mark.needs("current-php", "redis-server")
 
 
-@pytest.fixture(params=[pytest.param(one, marks=repeat_unless(one in IN_CI)) for one in LISTINGS])
+@pytest.fixture(params=LISTINGS)
 def listing(request):
     needs_new_laravel = request.param in ("03-Cache-lock", "06b-Cache-flexible")
     if needs_new_laravel and request.config.getoption("php") == "trixie":
@@ -44,7 +41,6 @@ def test_a_failover(listing, server):
 
 
 @needs_servers
-@pytest.mark.repeat
 def test_stalls(listing, server):
     with Worker(listing, server, timeout=0.3) as worker:
         contract = Contract(listing, worker)
@@ -53,7 +49,6 @@ def test_stalls(listing, server):
 
 
 @needs_servers
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "name", [name for name in LISTINGS if name.endswith(("-laravel", "-symfony"))]
 )
@@ -149,10 +144,3 @@ def test_no_pattern_is_left_out():
     for pattern in {*code_ids()} - {*ENTRIES["patterns"]}:
         for stack in languages(pattern):
             assert not ACQUIRES.search(read(pattern, code_file(pattern, stack))), pattern
-
-
-@pytest.mark.repeat
-@pytest.mark.needs("laravel-10")
-@pytest.mark.timeout(TIMEOUT_S)
-def test_on_debian_13():
-    rerun("tests/lock_contract", "--php=trixie", "-k=not (python or django or debian_13)")

@@ -6,7 +6,6 @@ import pytest
 
 from tests.lock_contract.listings import LISTINGS
 from tests.lock_contract.worker import Worker
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("current-php", "redis-server")
 
@@ -30,14 +29,11 @@ def survives_an_outage(name, client, server):
         assert outcome.seconds and outcome.runs and not outcome.error, outcome
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(one, marks=repeat_unless(one.startswith("redis_lock"))) for one in JOBS]
-)
+@pytest.mark.parametrize("name", JOBS)
 def test_a_blocking_pool(name, server):
     survives_an_outage(name, OLD_BLOCKING_POOL, server)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("name", JOBS)
 def test_a_cluster(name, server):
     server.become_a_cluster()

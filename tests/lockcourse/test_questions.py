@@ -36,7 +36,7 @@ def test_each_choice_has_its_own_explanation(key):
     assert all(explanations) and len(set(explanations)) == len(explanations)
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 @pytest.mark.needs("postgresql")
 def test_right_answers_are_spread_over_all_positions():
     positions = Counter()

@@ -59,7 +59,7 @@ def test_running_out_of_time_does_not_blame_the_code(monkeypatch, lesson):
 
 
 @pytest.mark.parametrize(
-    "units", [500, pytest.param(search_limits.WORK_MAX, marks=pytest.mark.repeat)]
+    "units", [500, pytest.param(search_limits.WORK_MAX, marks=pytest.mark.slow)]
 )
 def test_an_endless_loop_stops_after_the_same_work_at_any_speed(monkeypatch, units):
     def stop(tick_s):

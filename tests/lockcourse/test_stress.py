@@ -16,7 +16,7 @@ def failures(worker, delay_ms):
     )
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_stale_write_needs_long_delays():
     assert failures(checkout(check_version=False), 20) == 0
     assert failures(checkout(check_version=False), 5_000) > 0

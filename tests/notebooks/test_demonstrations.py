@@ -47,7 +47,6 @@ def test_no_timeline_depends_on_a_fixed_schedule():
     assert not [code for path in NOTEBOOKS for code in sources(path, "code") if "timeline(" in code]
 
 
-@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(("path", "index"), DEMONSTRATIONS)
 def test_an_extra_read_changes_no_verdict(path, index, monkeypatch, slow_machine):

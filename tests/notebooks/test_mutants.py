@@ -21,7 +21,6 @@ from tests.notebooks.contents import NOTEBOOKS
 from tests.notebooks.mutation import FOLDER, Mutant, file_of, mutants_of
 from tests.notebooks.test_invited_edits import run_last
 from tests.notebooks.verdicts import Verdict, code_cells, verdicts
-from tests.tiers import repeat_unless
 
 CHECKERS = {"assert_holds", "check_php", "demonstrate", "explore", "replay"}
 SEARCH_SETTINGS = {"workers", "setup", "check", "pauses", "faults"}
@@ -169,10 +168,10 @@ def marks(notebook: Path, cell_id: str) -> list[pytest.MarkDecorator]:
         pytest.param(
             mutant,
             id=f"{notebook.stem}-{mutant.cell}-{mutant.removes}",
-            marks=[*marks(notebook, mutant.cell), *repeat_unless(index == 0)],
+            marks=marks(notebook, mutant.cell),
         )
         for notebook in NOTEBOOKS
-        for index, mutant in enumerate(mutants_of(notebook))
+        for mutant in mutants_of(notebook)
     ],
 )
 def test_the_cell_catches_its_mutant(mutant):

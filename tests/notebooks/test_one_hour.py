@@ -25,14 +25,14 @@ __all__ = ["chapter_on_mysql"]
 PRINTED = ["True", "False", "False", "True"]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_lock_runs_when_pasted_into_a_script():
     result = subprocess.run([sys.executable, "-c", LOCK], capture_output=True, text=True)
     assert re.findall("True|False", result.stdout) == PRINTED, result.stderr
     assert "labkit" not in LOCK
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_lock_passes_the_checkers_lock_rules():
     cell = {}
     exec(LOCK, cell)
@@ -57,7 +57,6 @@ def test_the_lock_and_redis_pys_own_work_on_a_real_server(redis_server, capsys):
         assert len(ttls) == 1 and 0 < ttls[0] <= 3_000
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("postgresql", "mysql")
 def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
     hour, code = chapter_on_mysql("one")
@@ -104,7 +103,7 @@ def test_the_six_questions_are_those_of_chapter_10():
     assert re.findall(r"(?m)^\d\. \*\*(.+?\?)\*\*", prose(HOUR)) == expected
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_without_postgresql_it_runs_up_to_section_8_under_a_note(monkeypatch, capsys):
     monkeypatch.setattr("locklab.stores.postgresql.server.databases", dict)
     hour, results = {"__name__": "__main__"}, []

@@ -21,8 +21,8 @@ on_each_database = pytest.mark.parametrize(
     "choice",
     [
         pytest.param("postgresql", marks=pytest.mark.needs("postgresql")),
-        pytest.param("mariadb", marks=[pytest.mark.needs("mariadb"), pytest.mark.repeat]),
-        pytest.param("mysql", marks=[pytest.mark.needs("mysql"), pytest.mark.repeat]),
+        pytest.param("mariadb", marks=[pytest.mark.needs("mariadb"), pytest.mark.slow]),
+        pytest.param("mysql", marks=[pytest.mark.needs("mysql"), pytest.mark.slow]),
     ],
 )
 
@@ -83,7 +83,7 @@ def test_a_lock_that_waits_expires_too():
     assert str(run_edited(cells(CHAPTER), edit)).startswith("FAILED: B was told")
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.needs("postgresql")
 def test_a_timestamp_does_not_keep_a_lock_that_waits_from_expiring():
     """Its deadlines come before the lease ends, and the waiter's polling enlarges the search."""

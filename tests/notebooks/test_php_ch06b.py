@@ -44,7 +44,6 @@ def test_a_waiting_request_gets_the_holders_report(php, chapter, quote):
     assert result == "first build"
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("chapter", "quote", "pauses"),
     # If the old report expires in a pause between has() and flexible(), that build has no lock.
@@ -55,7 +54,6 @@ def test_a_cold_cache_is_built_once(shop, chapter, quote, pauses):
     search.expect("holds", "API_URL/")
 
 
-@pytest.mark.repeat
 def test_without_the_second_check_it_is_built_twice(shop):
     code = listing("06b", "remember(").replace(
         "Cache::remember('report', 300, $buildReport)",
@@ -64,7 +62,6 @@ def test_without_the_second_check_it_is_built_twice(shop):
     verify_call(shop, "laravel", request(code), "--pauses", "0").expect("violated", "API_URL/")
 
 
-@pytest.mark.repeat
 def test_an_old_report_is_served_while_one_request_rebuilds_it(shop):
     code = listing("06b", "flexible(")
     earlier = "Illuminate\\Support\\Carbon::setTestNow(now()->subHour());"

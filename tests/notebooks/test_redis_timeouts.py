@@ -14,7 +14,6 @@ import redis
 from tests.notebooks.contents import NOTEBOOKS, block, cells
 from tests.notebooks.listings import LISTINGS, listing, with_dependencies
 from tests.requirements import php_of
-from tests.tiers import repeat_unless
 
 USES_REDIS = re.compile(r"(?i)redis|cache\b|\$\w*lock->(?!execute|fetch)|createLock")
 
@@ -141,20 +140,19 @@ def cases():
     yield pytest.param(older, php_of("trixie"), id="older-setup", marks=marks)
     for name, driver in DRIVERS.items():
         marks = pytest.mark.needs("current-php")
-        tier = repeat_unless(name in ("withLock", "02-Laravel"))  # on a second client
         if driver.client == "Laravel":
             # Laravel 10 has no CommandFailed event, and lacks two methods.
             yield pytest.param(driver, php_of("testing"), id=name, marks=marks)
             program = php_of("testing") if name in ("03-Laravel", "06b-flexible") else None
             predis = driver._replace(client="Predis")
-            yield pytest.param(predis, program, id=f"{name}-Predis", marks=[marks, *tier])
+            yield pytest.param(predis, program, id=f"{name}-Predis", marks=marks)
             continue
         yield pytest.param(driver, None, id=name, marks=marks)
         if driver.client == "Symfony":
             continue  # It never reuses a connection.
         # phpredis 5 forgets its database after a timeout.
         marks = pytest.mark.needs("php", "laravel-framework")
-        yield pytest.param(driver, "php", id=f"{name}-system-php", marks=[marks, *tier])
+        yield pytest.param(driver, "php", id=f"{name}-system-php", marks=marks)
 
 
 @pytest.mark.needs("mariadb")
@@ -218,7 +216,7 @@ def test_the_checkers_scripts_end_with_their_first_redis_exception():
         assert "catch" not in script, script
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(("as_printed", "credit"), [(True, -30), (False, -60)])
 def test_redis_py_resends_a_command_unless_configured_as_in_the_library_notes(
     redis_server, proxy, as_printed, credit

@@ -22,7 +22,6 @@ WITH_PICTURES = [
 SAME_PNG = sys.platform == "linux" and platform.machine() == "x86_64"
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "mariadb")
 @pytest.mark.parametrize("path", WITH_PICTURES, ids=lambda path: path.name)
 def test_regeneration_reproduces_the_stored_notebook(path):

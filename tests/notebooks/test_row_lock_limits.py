@@ -13,7 +13,7 @@ import pytest
 from labkit import many_requests, postgres
 from tests.notebooks.sql_shop import POSTGRESQL_LIMITS
 
-pytestmark = [pytest.mark.repeat, pytest.mark.needs("postgresql")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("postgresql")]
 
 #: Events whose order decides an outcome are 0.25 s apart, or more.
 MAX_DELAY_S = 0.2

@@ -14,7 +14,6 @@ from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import mariadb
 from tests.notebooks.contents import NOTEBOOKS, code_blocks
 from tests.project.source import ROOT
-from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.needs("mariadb"), pytest.mark.mariadb_only]
 current_mariadb = partial(mariadb, innodb_snapshot_isolation=True)
@@ -49,9 +48,7 @@ def grade(source: str) -> Any:
     return names["mark"]
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=repeat_unless("returns" in name)) for name in SOLUTIONS]
-)
+@pytest.mark.parametrize("name", SOLUTIONS)
 def test_python_solution(name: str) -> None:
     mark = grade(SOLUTIONS[name])
     assert mark.solved, mark
@@ -62,7 +59,6 @@ def test_a_return_fails_without_the_early_lock_on_its_product() -> None:
     assert "1020" in str(grade(source))
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(("name", "grader"), PHP_GRADERS.items())
 def test_php_solution(name: str, grader: Callable[..., Any]) -> None:

@@ -81,7 +81,6 @@ def test_this_machine_is_ready_and_every_version_is_shown():
         assert f"{package} {importlib.metadata.version(package)}" in shown
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize("package", checkup.NEEDED)
 def test_a_missing_package_is_named_and_fails_the_check(monkeypatch, package):
     break_package(monkeypatch, checkup.MISSING, package)
@@ -138,7 +137,6 @@ def test_versions_are_compared_as_numbers(older, newer):
     assert checkup._numbers(older) < checkup._numbers(newer)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("version", [(3, 14, 0), (3, 15, 0), (3, 99, 0)])
 def test_python_3_14_or_newer_is_ready(monkeypatch, version):
     screen()  # import the packages while the version is still the real one
@@ -214,7 +212,6 @@ def test_nothing_private_is_shown(monkeypatch, tmp_path):
     assert [word for word in private if word and word in shown] == []
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("problem", "expected"),
     [
@@ -234,7 +231,6 @@ def test_the_readers_choice_is_tried_out(monkeypatch, tmp_path, problem, expecte
     assert shown.endswith(checkup.CHOICE_NOT_READY if problem else checkup.READY)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.server
 @pytest.mark.needs("postgresql")
 @pytest.mark.parametrize(

@@ -8,7 +8,6 @@ import tomllib
 
 import pytest
 
-from tests import reruns
 from tests.project.packages import requirements
 from tests.project.source import ROOT
 from tests.project.test_images import empty_environment, uv
@@ -32,7 +31,7 @@ def assert_tests_pass(folder, install, arguments):
 
 
 @pytest.mark.needs("newest-packages")
-@pytest.mark.timeout(reruns.TIMEOUT_S)
+@pytest.mark.timeout(3600)
 def test_the_default_tier_passes_with_the_newest_packages(tmp_path):
     assert_tests_pass(
         tmp_path,
@@ -41,7 +40,6 @@ def test_the_default_tier_passes_with_the_newest_packages(tmp_path):
     )
 
 
-@pytest.mark.repeat
 def test_the_private_apis_that_we_use_exist_in_the_oldest_packages(tmp_path):
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     bounded = [str(package) for package in requirements(project) if "<" in str(package.specifier)]

@@ -114,7 +114,6 @@ def test_the_sdist_contains_the_project_and_no_local_files(unpacked):
     assert not top & {".venv", "my-notebooks", ".ci", ".github", "dist"}
 
 
-@pytest.mark.repeat
 def test_the_wheel_from_the_sdist_is_the_same(unpacked, wheel, tmp_path):
     again = build(unpacked, tmp_path, "wheel")
     contents = [
@@ -208,7 +207,6 @@ def test_the_help_leads_to_the_installed_manual_and_skill(tool):
     assert all(path.is_file() and "site-packages" in path.parts for path in paths)
 
 
-@pytest.mark.repeat
 def test_the_light_install_checks_a_record_and_builds_the_site(tool):
     record = ROOT / "tests/lockcourse/checklist/saved/model-2.json"
     decided = tool.run("decide", "--check", str(record))
@@ -225,7 +223,6 @@ def test_every_locklab_module_imports_in_the_light_install(tool):
     assert "site-packages" in ran.stdout
 
 
-@pytest.mark.repeat
 def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path):
     repository = tmp_path / "repository"
     copy_project(repository)

@@ -95,7 +95,7 @@ def imported(code: str) -> set[str]:
     return modules
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_every_imported_package_is_a_declared_dependency():
     project = tomllib.loads(text_of("pyproject.toml"))["project"]
     asked = {r.name.replace("-", "_") for r in requirements(project, "workbook")}

@@ -29,7 +29,6 @@ def project(tmp_path_factory):
     return folder
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("chapter", CHAPTERS)
 def test_a_chapter_runs_in_an_installation_of_under_500_mb(project, chapter):
     run(project, ".venv/bin/pytest", "-q", "--nbval", f"notebooks/{chapter}.ipynb")

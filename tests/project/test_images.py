@@ -72,7 +72,6 @@ def required_python() -> SpecifierSet:
 # --- Binder -------------------------------------------------------------------------------------
 
 
-@pytest.mark.repeat
 @on_linux
 @pytest.mark.needs("downloads")
 def test_repo2docker_uses_our_python_environment_and_post_build_script(tmp_path):
@@ -142,7 +141,6 @@ def part_of_the_lock(*names: str) -> str:
     return "".join(entry for entry in entries if entry.split("==")[0] in names)
 
 
-@pytest.mark.repeat
 @on_linux
 @pytest.mark.needs("downloads")
 def test_the_collected_wheels_suffice_for_an_offline_install(tmp_path):

@@ -77,7 +77,7 @@ def subpackage_of(path):
     return path.parts[1].removesuffix(".py")
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("package", PACKAGES)
 def test_a_package_imports_only_the_packages_below_it(package):
     allowed = {package, *PACKAGE_IMPORTS[package]}
@@ -89,7 +89,7 @@ def test_a_package_imports_only_the_packages_below_it(package):
     assert upward == []
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_only_commands_import_the_publishing_tools():
     importers = {
         path.as_posix()
@@ -168,13 +168,13 @@ for name in {names}:
     return subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_checker_imports_without_the_course():
     result = import_without({*OF_NOTEBOOKS, "labkit", "lockcourse"}, ["locklab"])
     assert result.returncode == 0, result.stderr[-2000:]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_course_modules_behind_commands_import_without_the_notebook_packages():
     folders = [f"lockcourse/{name}" for name in ("bugs", "checklist", "publish/site", "ttl")]
     result = import_without(OF_NOTEBOOKS, folders)
@@ -202,14 +202,14 @@ def test_importing_a_package_loads_no_heavy_dependency(package):
     assert ran.stdout.split() == []
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_database_can_be_imported_without_its_driver():
     """The website and chapter 10c import all of them, whichever the reader uses."""
     code = "import sys; sys.modules['pymysql'] = None; from labkit import mariadb, mysql, postgres"
     subprocess.run([sys.executable, "-c", code], check=True)
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_a_check_does_not_import_numpy_but_leaves_it_importable():
     code = (
         "import argparse, sys; from locklab.command.commands import explore_arguments; "

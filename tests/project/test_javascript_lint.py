@@ -28,7 +28,6 @@ def test_eslint_reports_no_problem():
     assert result.returncode == 0, result.stdout + result.stderr
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("name", "defined", "undefined"),
     [

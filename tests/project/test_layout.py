@@ -38,7 +38,7 @@ def test_no_file_has_windows_line_endings():
     assert not crlf
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_functions_are_short():
     long = [
         f"{module.relative_to(ROOT)}: {function}"

@@ -50,7 +50,7 @@ def defined(tree: ast.AST) -> set[str]:
     return names
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_no_other_file_uses_private_names_of_other_packages():
     trees = {path: ast.parse(path.read_text("utf-8")) for path in modules()}
     wrappers = trees.pop(PRIVATE_APIS)

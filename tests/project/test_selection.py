@@ -1,5 +1,7 @@
-"""`lab.py test --changed` and `--group` select the right tests."""
+"""`--full` runs every test, and `--all` adds only further stacks and the weekly tests."""
 
+import ast
+import os
 import re
 import subprocess
 import sys
@@ -7,184 +9,113 @@ import sys
 import pytest
 
 from tests import __main__ as runner
-from tests.changes import COVERED_BY, PATTERNS, SCENARIOS, changed_paths, select
-from tests.groups import GROUPS, group_of
 from tests.project.source import ROOT
+from tests.stacks import Stack, choose
 
-CHAPTER = "notebooks/05-let-the-database-decide.ipynb"
-PATTERN = f"{PATTERNS}conditional_update/code.php"
+#: The only tests that CI does not run. They need Firefox, Wine or the newest packages.
+WEEKLY = (
+    "tests/browser/test_book_exercises.py::test_firefox_grades_alike",
+    "tests/browser/test_notebooks.py::test_the_stepper_and_the_checklist_work_in_firefox",
+    "tests/browser/test_site.py::test_the_site_works_in_firefox",
+    "tests/project/wine/test_readme.py::",
+    "tests/project/test_dependency_versions.py::test_the_default_tier_passes_with_the_newest",
+    "tests/project/test_dependency_versions.py::test_the_private_apis_that_we_use_exist_beyond",
+)
+STACKS = [Stack((name,)) for name in ("mysql", "mariadb", "postgresql", "sqlite")]
+EXAMPLE = """
+import pytest
+
+def test_quick(): ...
+
+@pytest.mark.slow
+def test_slow(): ...
+
+@pytest.mark.needs("php")
+def test_php(): ...
+
+@pytest.mark.needs("wine")
+def test_wine(): ...
+
+@pytest.mark.slow
+@pytest.mark.parametrize("listing", ["debit", "mysql"])
+@pytest.mark.parametrize("database", [
+    pytest.param("mysql", marks=pytest.mark.stack("mysql", preferred=True)),
+    pytest.param("sqlite", marks=pytest.mark.stack("sqlite")),
+    "unmarked",
+])
+def test_on(listing, database): ...
+"""
+ON_MYSQL = {"on[mysql-debit]", "on[mysql-mysql]"}
+ON_SQLITE = {"on[sqlite-debit]", "on[sqlite-mysql]"}
+IN_FULL = {"quick", "slow", "php", "on[unmarked-debit]", "on[unmarked-mysql]", *ON_MYSQL}
 
 
-def test_the_tables_name_only_existing_paths_and_groups():
-    paths = [*COVERED_BY, *(path for prefixes in GROUPS.values() for path in prefixes)]
-    assert [path for path in paths if path and not any(ROOT.glob(f"{path}*"))] == []
-    assert set().union(*COVERED_BY.values()) <= GROUPS.keys()
+def collect(*options, **settings):
+    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", *options]
+    return subprocess.check_output(command, text=True, **settings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
-    "path",
+    "options, expected",
     [
-        "requirements.lock",
-        "lockcourse/publish/browser/package-lock.json",
-        "a-new-folder/file.txt",
-        "tests/conftest.py",
-        "tests/notebooks/listings.py",
+        ([], {"quick"}),
+        (["--full"], IN_FULL),
+        (["test_example.py"], IN_FULL),
+        (["--all"], {*IN_FULL, *ON_SQLITE, "wine"}),
+        (["-k", "sqlite"], ON_SQLITE),
     ],
 )
-def test_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(path):
-    selection = select([CHAPTER, PATTERN, path])
-    assert selection.groups == list(GROUPS)
-    assert selection.patterns == selection.other_chapters == []
+def test_what_a_command_selects(options, expected, tmp_path):
+    (tmp_path / "test_example.py").write_text(EXAMPLE)
+    environment = os.environ | {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    plugins = ["-p", "tests.tiers", "-p", "tests.stacks", "--disable-warnings"]
+    output = collect(*plugins, *options, cwd=tmp_path, env=environment)
+    assert set(re.findall(r"::test_(.*)", output)) == expected
+
+
+def test_subjects_are_spread_over_the_stacks_whatever_their_order():
+    subjects = [f"listing {number}" for number in range(40)]
+    chosen = [choose(subject, STACKS) for subject in subjects]
+    assert set(chosen) == set(STACKS)
+    assert chosen == [choose(subject, reversed(STACKS)) for subject in subjects]
+
+
+@pytest.mark.slow
+def test_full_collects_every_test_function_except_the_weekly_ones():
+    written = {
+        f"{path.relative_to(ROOT).as_posix()}::{name}"
+        for path in (ROOT / "tests").rglob("*.py")
+        if "node_modules" not in path.parts
+        for name in function_names(path)
+    }
+    lines = re.findall(r"(?m)^(tests/[^:\s]+)::(?:\w+::)?(\w+)", collect("--full", cwd=ROOT))
+    collected = {"::".join(line) for line in lines}
+    assert written - collected == {name for name in written if name.startswith(WEEKLY)}
+
+
+def function_names(path):
+    """The test functions of a file, also those in classes."""
+    body = ast.parse(path.read_text("utf-8")).body
+    body += [member for node in body if isinstance(node, ast.ClassDef) for member in node.body]
+    functions = (node for node in body if isinstance(node, ast.FunctionDef))
+    return [node.name for node in functions if node.name.startswith("test_")]
 
 
 @pytest.mark.parametrize(
-    ("path", "tests"),
+    "arguments, further_runs",
     [
-        ("locklab/__init__.py", "tests/locklab/engine/"),
-        ("locklab/command/result.py", "tests/locklab/programs/test_console.py"),
-        ("locklab/programs/worker.py", "tests/locklab/programs/"),
-        ("locklab/servers/launcher.py", "tests/locklab/servers/"),
-        ("locklab/skills/", "tests/locklab/programs/test_skill.py"),
-        ("locklab/stores/recovery.py", "tests/locklab/stores/"),
+        ([], 0),
+        (["--full"], 0),
+        (["--all", "tests/facts"], 0),
+        (["--all"], len(runner.OTHER_STACKS)),
     ],
 )
-def test_a_part_of_the_checker_selects_only_the_group_of_its_tests(path, tests):
-    assert select([path]).groups == [group_of(tests), "project"]
-
-
-def test_the_engine_also_selects_the_tests_of_external_programs():
-    assert select(["locklab/engine/explore.py"]).groups == ["engine", "programs", "project"]
-
-
-def test_a_file_of_tests_selects_its_group_and_the_linters():
-    assert select(["tests/locklab/sql/test_statement.py"]).groups == ["engine", "project"]
-
-
-def test_an_imported_test_also_selects_the_groups_of_its_importers():
-    groups = select(["tests/notebooks/test_execution.py"]).groups
-    assert groups == ["workbook", "website", "project"]
-
-
-def test_a_new_exercise_selects_neither_the_checker_nor_the_checklist():
-    paths = [
-        "lockcourse/workbook/progress.toml",
-        "lockcourse/exercises/ch02.py",
-        "notebooks/02-acquire-and-release.ipynb",
-        "lockcourse/publish/kit/exercises.toml",
-        "lockcourse/publish/kit/outlines/02.jinja",
-        "tests/lockcourse/exercises/test_ch02.py",
-        "tests/notebooks/mutants/02-acquire-and-release.toml",
-    ]
-    groups = ["workbook", "graders", "contract", "course", "website", "releases", "project"]
-    assert select(paths).groups == groups
-    assert select(paths).other_chapters == select(paths[2:3]).other_chapters != []
-
-
-@pytest.mark.parametrize("path", [PATTERN, f"{SCENARIOS}conditional_update.py"])
-def test_a_pattern_selects_its_variants_and_the_scenarios_that_use_it(path):
-    patterns = select([path]).patterns
-    assert {"conditional_update", "conditional_update/coupon_limits"} <= {*patterns}
-    assert "idempotent_consumer" in patterns and "redis_lock" not in patterns
-
-
-@pytest.mark.parametrize(
-    ("path", "sweeps"),
-    [
-        (PATTERN, "tests/lockcourse/checklist/patterns/test_scenarios.py"),
-        (
-            "lockcourse/checklist/pull_requests/last-item",
-            "tests/lockcourse/checklist/pull_requests/",
-        ),
-        ("lockcourse/exercises/ch07.py", "tests/lockcourse/exercises/test_php_answers.py"),
-        (CHAPTER, "tests/browser/test_book_exercises.py"),
-    ],
-)
-def test_a_change_runs_the_repeats_of_its_subject(path, sweeps, monkeypatch):
-    runs = []
-    monkeypatch.setattr(runner, "run_pytest", lambda arguments, **_: runs.append(arguments) or 0)
-    runner.run_selection(select([path]), [])
-    assert {"--tier=full", "--tier=repeats", f"--group={group_of(sweeps)}"} <= {*runs[-1]}
-
-
-def test_shared_checklist_code_selects_every_pattern():
-    selection = select([PATTERN, "lockcourse/checklist/code/rendering.py"])
-    assert "patterns" in selection.groups and selection.patterns == []
-
-
-def test_a_chapter_leaves_out_the_others_unless_their_code_changed_too():
-    others = select([CHAPTER, "CHANGELOG.md"]).other_chapters
-    assert "05b-avoid-the-traps" in others and "05-let-the-database-decide" not in others
-    assert select([CHAPTER, "labkit/__init__.py"]).other_chapters == []
-
-
-@pytest.mark.repeat
-@pytest.mark.needs("downloads")
-def test_a_changed_chapter_runs_in_a_learners_installation():
-    options = ["--collect-only", "-q", *select([CHAPTER]).arguments()]
-    command = [sys.executable, "-m", "pytest", *options, "tests/project"]
-    output = subprocess.check_output(command, cwd=ROOT, text=True)
-    assert re.findall(r"test_first_run.py::\w+\[(.*)]", output) == ["05-let-the-database-decide"]
-
-
-@pytest.mark.repeat
-def test_a_chapter_runs_the_contracts_repeats_only_for_its_own_locks():
-    options = ["--collect-only", "-q", "--tier=repeats", *select([CHAPTER]).arguments()]
-    command = [sys.executable, "-m", "pytest", *options, "tests/lock_contract"]
-    output = subprocess.check_output(command, cwd=ROOT, text=True)
-    assert set(re.findall(r"::\w+\[(\w+)", output)) == {"05"}
-    assert select([CHAPTER, PATTERN]).lock_chapters == []
-
-
-def test_changes_include_commits_edits_both_names_of_a_move_and_new_files(tmp_path):
-    def git(*arguments):
-        author = ["-c", "user.name=test", "-c", "user.email=test@example.invalid"]
-        subprocess.run(["git", *author, *arguments], cwd=tmp_path, check=True)
-
-    git("init", "-q")
-    for name in ("moved", "edited", "same"):
-        (tmp_path / name).write_text(name)
-    (tmp_path / ".gitignore").write_text("ignored\n")
-    git("add", ".")
-    git("commit", "-qm", "first")
-    git("mv", "moved", "renamed")
-    git("commit", "-qm", "second")
-    for name in ("edited", "new café", "ignored"):
-        (tmp_path / name).write_text("changed")
-    assert sorted(changed_paths("HEAD~", tmp_path)) == ["edited", "moved", "new café", "renamed"]
-
-
-@pytest.mark.parametrize(
-    ("codes", "expected"),
-    [([0, 0], 0), ([1], 1), ([0, 1], 1), ([5, 0], 0), ([5, 1], 1), ([0, 5], 0), ([5, 5], 5)],
-)
-def test_either_run_can_fail_and_one_of_them_must_find_tests(codes, expected, monkeypatch):
-    remaining = iter(codes)
-    monkeypatch.setattr(runner, "run_pytest", lambda *_, **__: next(remaining))
-    assert runner.run_selection(select([PATTERN]), []) == expected
-
-
-def test_an_unknown_commit_is_an_error_that_says_what_to_do(capsys):
-    with pytest.raises(SystemExit, match="2"):
-        runner.main(["--changed", "no-such-commit"])
-    assert "'no-such-commit'. Give --changed a commit" in capsys.readouterr().err
-
-
-@pytest.mark.repeat(portable=True)
-def test_a_run_reports_the_time_of_each_group():
-    tests = [
-        "tests/saved/test_controls.py",
-        f"{__file__}::test_shared_checklist_code_selects_every_pattern",
-    ]
-    command = [sys.executable, "-m", "pytest", "-q", *tests]
-    output = subprocess.check_output(command, cwd=ROOT, text=True)
-    counts = {group: count for count, group in re.findall(r"\d+ s +(\d+) tests  (\w+)", output)}
-    assert counts.keys() == {"releases", "project"} and counts["project"] == "1"
-
-
-@pytest.mark.repeat(portable=True)
-def test_a_group_collects_only_its_own_tests():
-    paths = ["notebooks", "tests/labkit", "tests/lockcourse/ttl"]
-    options = ["--collect-only", "-q", "--nbval", "--group=workbook"]
-    command = [sys.executable, "-m", "pytest", *options, *paths]
-    output = subprocess.check_output(command, cwd=ROOT, text=True)
-    assert [f"{path}/" in output for path in paths] == [True, True, False]
+def test_only_all_adds_runs_and_a_failure_in_any_of_them_counts(
+    arguments, further_runs, monkeypatch
+):
+    for failing in range(1 + further_runs):
+        statuses = [int(number == failing) for number in range(1 + further_runs)]
+        monkeypatch.setattr(runner, "run", lambda _, statuses=statuses: statuses.pop(0))
+        assert runner.main(arguments) == 1
+        assert statuses == []

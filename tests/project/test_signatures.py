@@ -18,7 +18,7 @@ def public_members(owner):
     return [getattr(owner, name) for name in names if not name.startswith("_")]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_every_public_callable_has_a_signature():
     """labkit exports all the names of locklab too."""
     chapters = [getattr(exercises, name) for name in exercises.MODULES]

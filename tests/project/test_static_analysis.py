@@ -3,6 +3,7 @@
 import re
 import subprocess
 import sys
+import tomllib
 
 import pytest
 
@@ -24,7 +25,7 @@ def test_reports_no_problem(command):
     run(*command.split())
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("package", [locklab, labkit])
 def test_no_public_name_is_any_to_mypy(package, tmp_path):
     """This reuses mypy's cache. It is in this file so that two runs never write to it at once."""
@@ -35,3 +36,9 @@ def test_no_public_name_is_any_to_mypy(package, tmp_path):
     )
     types = re.findall(r'Revealed type is "(.*)"', run("mypy", script))
     assert [name for name, type_ in zip(names, types, strict=True) if type_ == "Any"] == []
+
+
+def test_mypy_gives_the_same_result_on_every_system() -> None:
+    """Otherwise it rejects Linux's system calls on a Mac. Running it again would take a minute."""
+    settings = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["tool"]["mypy"]
+    assert settings["platform"] == "linux"

@@ -8,7 +8,7 @@ import pytest
 
 from tests.project.source import PACKAGES, ROOT, modules
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 #: Code to paste, which is shown but never imported, and a hook that runs inside Python workers.
 NOT_IMPORTED = (
@@ -36,7 +36,6 @@ def test_the_simulation_hides_what_windows_lacks(code, error):
     assert re.search(error, run_as_on_windows(f"__name__ = 'locklab'; {code}").stderr)
 
 
-@pytest.mark.repeat(portable=True)
 def test_every_module_can_be_imported():
     paths = [path.relative_to(ROOT).as_posix() for path in modules()]
     names = [
@@ -59,7 +58,6 @@ def test_explore_recommends_wsl():
     assert "real clock" not in result.stderr
 
 
-@pytest.mark.repeat(portable=True)
 def test_the_final_exercise_recommends_python_instead_of_php():
     result = run_as_on_windows(
         "from lockcourse.exercises import ch10\nprint(ch10.flash_sale('<?php'))"

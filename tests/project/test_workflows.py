@@ -1,4 +1,4 @@
-"""The workflows run every group of tests, and only tested code is published."""
+"""The workflows run every test, and only tested code is published."""
 
 import subprocess
 import sys
@@ -6,21 +6,24 @@ import sys
 import pytest
 import yaml
 
-from tests.groups import GROUPS
 from tests.project.source import ROOT
 
 WORKFLOWS = sorted((ROOT / ".github" / "workflows").glob("*.yml"))
 #: YAML 1.1 reads the key `on` as a boolean.
 TRIGGERS = True
+WEBSITE = [
+    "tests/browser",
+    *(f"tests/lockcourse/publish/{name}" for name in ("book", "browser", "site")),
+]
 PRINT_THE_WEBSITES_NEEDS = """
-import pytest
+import pytest, sys
 
 class Plugin:
     def pytest_collection_finish(self, session):
         from tests.tiers import needs_of
         print(*set().union(*map(needs_of, session.items)))
 
-options = ["--collect-only", "--group=website", "--tier=default", "--tier=full", "--tier=repeats"]
+options = ["--collect-only", *sys.argv[1:]]
 raise SystemExit(pytest.main([*options, "-p", "no:terminal"], [Plugin()]))
 """
 
@@ -43,23 +46,13 @@ def test_a_job_with_write_access_waits_for_the_tests_and_runs_no_project_code(pa
     assert "pull_request_target" not in text
 
 
-def test_every_group_has_a_job_that_runs_for_every_change():
+def test_every_change_runs_every_test():
     workflow = load("test.yml")
-    matrix = workflow["jobs"]["with-programs"]["strategy"]["matrix"]
-    shards = {group: [*matrix["shard"]] for group in matrix["group"]}
-    for job in matrix["include"]:
-        shards.setdefault(job["group"], []).append(job["shard"])
-    assert shards.keys() == GROUPS.keys()
-    for parts in shards.values():
-        assert parts == [f"{index + 1}/{len(parts)}" for index in range(len(parts))]
+    job = workflow["jobs"]["with-programs"]
     assert {"push", "pull_request"} <= workflow[TRIGGERS].keys()
-
-
-def test_every_change_runs_the_repeats_and_the_portable_tests():
-    workflow = load("test.yml")
-    assert workflow["jobs"]["with-programs"]["env"]["TIER"] == "${{ inputs.tier || 'repeats' }}"
-    assert workflow[TRIGGERS]["workflow_call"]["inputs"]["tier"]["default"] == "repeats"
-    assert any("--portable" in step.get("run", "") for step in workflow["jobs"]["default"]["steps"])
+    assert job["steps"][-1] == {"run": 'python3 lab.py test "--$TIER"'}
+    assert job["env"]["TIER"] == "${{ inputs.tier || 'full' }}"
+    assert workflow[TRIGGERS]["workflow_call"]["inputs"]["tier"]["default"] == "full"
 
 
 def test_the_windows_job_runs_the_command_of_the_readme():
@@ -72,18 +65,18 @@ def test_a_scheduled_workflow_checks_no_change_because_github_may_disable_it(pat
     assert "schedule" not in triggers or triggers <= {"schedule", "workflow_dispatch"}
 
 
-def test_the_image_waits_for_every_group_and_every_test_runs_weekly():
-    every_group = {"uses": "./.github/workflows/test.yml"}
-    assert load("images.yml")["jobs"]["test"] == every_group
-    assert load("weekly.yml")["jobs"]["test"] == every_group | {"with": {"tier": "all"}}
+def test_the_image_waits_for_every_test_and_every_stack_runs_weekly():
+    every_test = {"uses": "./.github/workflows/test.yml"}
+    assert load("images.yml")["jobs"]["test"] == every_test
+    assert load("weekly.yml")["jobs"]["test"] == every_test | {"with": {"tier": "all"}}
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_website_waits_only_for_its_own_tests_which_need_no_php():
     jobs = load("pages.yml")["jobs"]
     assert not any("uses" in job for job in jobs.values())
     commands = [step["run"] for step in jobs["test"]["steps"][-2:]]
-    assert commands == [".ci/install website", "python3 lab.py test --repeats --group website"]
-    command = [sys.executable, "-c", PRINT_THE_WEBSITES_NEEDS]
+    assert commands == [".ci/install website", f"python3 lab.py test --full {' '.join(WEBSITE)}"]
+    command = [sys.executable, "-c", PRINT_THE_WEBSITES_NEEDS, *WEBSITE]
     needs = set(subprocess.check_output(command, cwd=ROOT, text=True).split())
     assert {"chromium"} <= needs <= {"chromium", "node", "mariadb", "postgresql", "redis"}

@@ -19,7 +19,7 @@ def test_a_record_loads_with_its_answers_and_recommendation(old):
     assert saved.decision.stored_result["design"] == old["record"]["result"]["design"]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_every_possible_answer_is_still_accepted(old):
     for answers in covering(old["choices"]):
         answers |= dict.fromkeys(old["numbers"], 1)

@@ -60,7 +60,6 @@ def test_a_result_is_computed_again_if_a_definition_differs():
         assert without_known_results(cells, known) == [cells[0], "y = x"]
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("chapter", CHAPTERS)
 def test_every_version_of_a_cell_runs_without_errors(chapter, tmp_path):
     """A chapter's editions share one process, so they import and start their servers once."""
@@ -75,7 +74,6 @@ def test_every_version_of_a_cell_runs_without_errors(chapter, tmp_path):
     assert result.returncode == 0, result.stderr
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("notebook", distinct(CHANGED))
 def test_an_old_notebook_runs_without_errors(notebook, tmp_path):
     result = run({notebook: CHANGED[notebook]}, tmp_path)

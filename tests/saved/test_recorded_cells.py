@@ -42,7 +42,7 @@ def recorded_calls(cells, namespace):
                 yield code, eval(code, namespace)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("edition", distinct(EDITIONS))
 def test_a_released_notebook_finds_its_recordings(edition, monkeypatch):
     monkeypatch.delenv(MODE_VARIABLE, raising=False)

@@ -15,7 +15,7 @@ def without_versions(text):
     return re.sub(r"(\*\*) \d[\w.]*", r"\1", text)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_audit_page_is_up_to_date():
     """Library versions are ignored, because they can differ between Python versions."""
     assert {library.package for library in installed()} == {one.package for one in LIBRARIES}
@@ -24,7 +24,6 @@ def test_the_audit_page_is_up_to_date():
     )
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("library", LIBRARIES, ids=lambda library: library.name)
 def test_each_library_completes_its_work_without_errors(library):

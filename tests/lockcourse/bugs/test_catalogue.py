@@ -31,8 +31,7 @@ MUTANTS = [
 ]
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
     result = CASES[name].explore(CASES[name].buggy)
@@ -40,8 +39,7 @@ def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
     assert str(result.counterexample.schedule) == CASES[name].counterexample
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_fixed_worker_holds_without_vacuity(name):
     result = CASES[name].explore(CASES[name].fixed)
@@ -51,7 +49,6 @@ def test_fixed_worker_holds_without_vacuity(name):
     assert result.worked > 0
 
 
-@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "mutant"), MUTANTS)
 def test_every_mutant_is_caught_by_its_case(name, mutant):
@@ -91,7 +88,7 @@ def test_a_modified_case_keeps_its_own_results():
     assert (case.violation_counts, case.coverage_counts) == ((1, 2), (78, 84))
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_raw_command_worker_matches_the_lock_class_worker():
     """A mutant built from raw commands must differ from the fix only in the omitted safeguard.
 
@@ -201,7 +198,7 @@ def test_unknown_class_or_case_error_lists_the_valid_names():
         faults.all  # noqa: B018
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_case_modules_are_imported_lazily():
     code = """if True:
         import sys

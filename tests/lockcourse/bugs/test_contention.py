@@ -10,7 +10,7 @@ from lockcourse.locks import Acquired, CompareAndDelete
 from lockcourse.locks.retries import tries
 from locklab import LabkitError, simulate
 
-pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
+pytestmark = pytest.mark.slow
 
 # -- the simulator ---------------------------------------------------------------------------------
 
@@ -135,7 +135,7 @@ def test_fail_fast_rejection_rate_matches_the_formula():
 
 
 @pytest.mark.parametrize("spread", [0, 1])
-@pytest.mark.parametrize("load", [0.1, pytest.param(0.5, marks=pytest.mark.repeat), 0.9])
+@pytest.mark.parametrize("load", [0.1, 0.5, 0.9])
 @pytest.mark.parametrize(("hold_ms", "least", "most"), [(50, 2, 14), (1_000, 1, 2)])
 def test_retrying_waits_longer_than_queueing(hold_ms, least, most, load, spread):
     """Backoff leaves the lock idle, which matters most when hold times are short."""

@@ -5,7 +5,7 @@ import pytest
 from lockcourse.bugs.redis_py import locked
 from locklab import explore
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def test_correct_usage_avoids_the_pitfalls():

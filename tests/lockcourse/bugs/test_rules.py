@@ -146,7 +146,7 @@ TOYS = [
 ]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(("rule", "breaker", "keeper", "schedule", "sentence"), TOYS)
 def test_an_invariant_fails_for_the_buggy_worker_and_holds_for_the_correct_one(
     rule, breaker, keeper, schedule, sentence

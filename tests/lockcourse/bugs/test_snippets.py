@@ -202,8 +202,7 @@ def parameter(snippet):
     return pytest.param(snippet, id=snippet.title, marks=[pytest.mark.slow] * uses_postgresql)
 
 
-@pytest.mark.sample(3)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("snippet", [parameter(snippet) for snippet in SNIPPETS])
 def test_the_checker_agrees_with_the_label(snippet):
     worker, check, bounds = MODELS[snippet.title]

@@ -11,7 +11,7 @@ import pytest
 from lockcourse.bugs import named
 from locklab import explore
 
-pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
+pytestmark = pytest.mark.slow
 
 FENCING_CASES = (
     "number-ignored",
@@ -63,7 +63,6 @@ def test_renewal_holds_with_two_pauses(name):
     assert result.worked
 
 
-@pytest.mark.repeat
 def test_fencing_holds_with_three_workers_two_pauses_and_combined_faults():
     result = explore_case(
         "number-ignored",

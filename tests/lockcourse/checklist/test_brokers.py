@@ -11,7 +11,6 @@ from tests.lockcourse.checklist.brokers import aws_headers, rabbitmq
 pytestmark = [
     pytest.mark.server,
     pytest.mark.filterwarnings("ignore:BlockingConnection is deprecated"),
-    pytest.mark.repeat,
 ]
 MESSAGES = ["one", "two", "three"]
 

@@ -21,7 +21,7 @@ def labkit(*arguments, typed=""):
     )
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_end_of_input_exits_without_a_traceback():
     done = labkit("decide")
     assert done.returncode == 1
@@ -36,7 +36,7 @@ def test_a_missing_record_gives_a_clear_error(tmp_path):
     assert "Traceback" not in done.stderr
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_piped_input_answers_one_prompt_per_line_and_remembers_nothing(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     done = labkit("decide", "deadlock", typed="1\n1\n1\n1\n1\n")
@@ -44,8 +44,7 @@ def test_piped_input_answers_one_prompt_per_line_and_remembers_nothing(tmp_path,
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.repeat
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_piped_input_gets_the_menus_of_a_terminal():
     done = labkit("decide", "lock has no effect", typed="1\n")
     assert " 1  Is our lock enough" in done.stdout and "Which lock do you use?" in done.stdout

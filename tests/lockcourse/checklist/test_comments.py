@@ -40,7 +40,6 @@ def test_only_code_on_the_first_screen_folds_a_step():
     assert not Conditional("Lock the parent.").is_folded([{"source": "run();"}])
 
 
-@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_the_foreign_key_is_on_the_first_screen_once_and_no_fix_renames_a_comment(recipe):

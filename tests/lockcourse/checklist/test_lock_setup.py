@@ -42,7 +42,7 @@ def test_the_locks_of_snippets_are_recognized():
             assert bool(match) == names_a_lock(snippet.source), recipe.id
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_results_have_one_step_where_they_name_a_lock():
     step = strings()["laravel_locks"]["text"]
     for path in (path for recipe in catalogue().recipes for path in paths(recipe)):
@@ -62,7 +62,7 @@ def test_results_have_one_step_where_they_name_a_lock():
         assert view["steps"].count(step) == (on_first_screen or in_details), path
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("framework", ["laravel", "symfony", "django"])
 def test_a_lock_that_lasts_for_minutes_says_what_can_strand_it(framework):
     minutes = re.compile(

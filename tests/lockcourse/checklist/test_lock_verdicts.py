@@ -65,7 +65,7 @@ def test_a_review_opens_the_advice_on_an_existing_lock():
     assert draft.decision.has_lock
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("words, is_open", [("", False), (" despite our lock", True)])
 def test_the_terminal_shows_the_advice_on_an_existing_lock_once(words, is_open):
     _, text = converse(
@@ -123,7 +123,7 @@ def test_only_a_question_about_a_lock_offers_the_review():
     assert not asks_about_a_lock("Is it safe to retry after a deadlock?")
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "start",
     [["Is our lock enough?"], ["oversell", "=buy the last item", "1", "1", *LARAVEL]],

@@ -9,17 +9,14 @@ from lockcourse.checklist.view.shared_steps import STEPS
 from lockcourse.checklist.view.text import complete_code_text, first_screen_text
 from lockcourse.command.commands import main
 from tests.lockcourse.checklist.recipes.paths import paths
-from tests.tiers import repeat_unless
 
 LISTENER = (STEPS / "CloseLostTransaction.php").read_text("utf-8")
 #: Their results have a snippet, or a listing with a companion.
-IN_CI = ("half_saved_order", "remote_call_unknown")
+WITH_THE_LISTENER = ("half_saved_order", "remote_call_unknown")
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "recipe", [pytest.param(one, marks=repeat_unless(one in IN_CI)) for one in catalogue().recipes]
-)
+@pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_the_complete_code_has_it_if_the_first_screen_names_it(recipe: str) -> None:
     counts = []
     for path in paths(recipe):
@@ -28,7 +25,7 @@ def test_the_complete_code_has_it_if_the_first_screen_names_it(recipe: str) -> N
         counts.append(screen.count("CloseLostTransaction"))
         for text in complete_code_text(decision.view), record(decision, form="adr").markdown:
             assert text.count(LISTENER) == counts[-1] <= 1, path
-    assert any(counts) or recipe not in IN_CI
+    assert any(counts) or recipe not in WITH_THE_LISTENER
 
 
 @pytest.mark.parametrize("database, count", [("mysql", 1), ("mariadb", 1), ("postgresql", 0)])

@@ -154,7 +154,7 @@ def test_every_problem_is_offered_and_no_question_has_more_than_eight_choices():
     assert "paid_twice" in MODEL.families["twice"]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_every_pattern_is_reachable():
     reached = set()
     for use in MODEL.uses["main"]:
@@ -179,7 +179,7 @@ def test_an_efficiency_lock_needs_the_answer_that_a_double_run_is_acceptable():
     assert reasons - {"best effort"} == {"wasteful"}
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_write_that_may_be_retried_gets_an_operation_id_or_a_warning():
     writes = {
         "lost_update",
@@ -205,7 +205,7 @@ def test_a_write_that_may_be_retried_gets_an_operation_id_or_a_warning():
             assert any("operation_id" in pattern.provides for pattern in used), answers
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_job_that_may_come_from_a_queue_is_never_skipped():
     for answers, result in random_interviews():
         if result.loser == "skip" and answers["problem"] != "missed_run":
@@ -223,8 +223,7 @@ def test_the_result_never_contradicts_an_answer():
             assert "writers_cooperate" not in [one.fact for one in result.preconditions], answers
 
 
-@pytest.mark.repeat
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_only_open_questions_can_change_the_result():
     rng = random.Random(2)
     for complete, _ in random_interviews()[::3]:
@@ -283,7 +282,7 @@ def test_out_of_order_patterns_need_the_right_direction_and_a_known_order():
     assert recommend(deny(answers | {"updates_needed": "all"}, "order_known")).pattern is None
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("database", MODEL.facts["stack_database"].choices)
 def test_every_route_has_code_for_its_stack(database):
     results = {}

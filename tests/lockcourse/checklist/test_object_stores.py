@@ -14,7 +14,7 @@ from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
 pytestmark = [
     pytest.mark.parametrize("language, database", stack_parameters("conditional_write")),
-    pytest.mark.repeat(portable=True),
+    pytest.mark.slow,
 ]
 
 

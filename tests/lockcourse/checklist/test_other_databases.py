@@ -27,7 +27,7 @@ def is_for_another_database(bullet: str) -> bool:
     return "MySQL" not in rest and bool(re.search("MariaDB|Postgre|SQLite", rest))
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("framework", ["laravel", *OTHER_FRAMEWORKS])
 def test_no_result_for_mysql_has_a_bullet_for_another_database(framework: str) -> None:
     stack = {"stack_framework": framework, "stack_database": "mysql"}

@@ -127,7 +127,7 @@ def assert_same_advice(inputs):
     assert_same(javascript, python, inputs)
 
 
-@pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("count", [15, 200])
 def test_questions_results_denials_and_records(count):
     inputs = [current_answers(seed) for seed in range(2 * count)]
     inputs += [check(old_answers(seed))[0] for seed in range(count)]
@@ -135,13 +135,11 @@ def test_questions_results_denials_and_records(count):
     assert_same_advice(inputs)
 
 
-@pytest.mark.repeat
 def test_every_path_through_every_recipe():
     recipes = product(catalogue().recipes, STACKS)
     assert_same_advice([answers for recipe, stack in recipes for answers in paths(recipe, stack)])
 
 
-@pytest.mark.repeat
 def test_random_walks_through_the_recipes():
     inputs = [recipe_answers(seed) for seed in range(400)]
     assert any(case_of(answers).redirected_from for answers in inputs)
@@ -149,7 +147,6 @@ def test_random_walks_through_the_recipes():
     assert_same_advice(inputs)
 
 
-@pytest.mark.repeat
 def test_rules_that_replace_each_other():
     every_path = [path for recipe in catalogue().recipes for path in paths(recipe)]
     pairs = [
@@ -167,7 +164,6 @@ def test_rules_that_replace_each_other():
     assert_same(javascript, python, pairs)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("stack", ["laravel", "django"])
 def test_rules_that_cannot_be_nested(stack):
     pairs = [
@@ -226,7 +222,7 @@ def test_old_records_are_opened_and_saved_alike():
     assert_same_records(sources)
 
 
-@pytest.mark.parametrize("step", [10, pytest.param(1, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("step", [10, 1])
 def test_records_of_recipes_are_opened_and_saved_alike(step):
     recipes = list(catalogue().recipes)[::step]
     drafts = [Draft() for _ in recipes]
@@ -244,7 +240,6 @@ def test_records_of_several_rules_are_opened_and_saved_alike():
     assert_same_records([written.json, written.markdown, *damaged])
 
 
-@pytest.mark.repeat
 def test_when_a_review_comes_first_and_when_it_overrules_a_result():
     recipes = "lock_expires_mid_job", "lock_has_no_effect", "cache_stampede"
     rules = [answers for recipe in recipes for answers in ({"recipe": recipe}, *paths(recipe))]
@@ -281,7 +276,6 @@ def test_review():
     assert_same("mentionsALock", mentions_a_lock, queries)
 
 
-@pytest.mark.repeat
 def test_locks_and_their_stores():
     assert_same("namedIn", named_in, [*DESCRIPTIONS, *QUERIES])
     pairs = list(product(WITH_STORES, stores()))
@@ -302,7 +296,6 @@ def test_result_of_a_review():
     )
 
 
-@pytest.mark.repeat
 def test_the_cost_is_passed_on():
     recipe = "same_job_twice_at_once"
     inputs = [

@@ -24,14 +24,13 @@ def decide(capsys, monkeypatch):
     return run
 
 
-@pytest.mark.repeat
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("framework", "database"),
     [
         ("laravel", "mysql"),
-        pytest.param("django", "postgresql", marks=pytest.mark.repeat),
-        pytest.param("symfony", "mariadb", marks=pytest.mark.repeat),
+        ("django", "postgresql"),
+        ("symfony", "mariadb"),
     ],
 )
 def test_every_mode_of_every_pattern_has_its_complete_code(decide, framework, database):

@@ -11,7 +11,7 @@ from lockcourse.checklist.view.text import complete_code_text
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.views import result_view
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 MAX_EXCERPT_LINES = 20
 each = pytest.mark.parametrize("change", pull_requests().values(), ids=lambda one: one.id)
@@ -43,7 +43,6 @@ def test_the_decisive_lines_are_lines_of_the_diff(change):
             assert signed_text(line) in remaining, line
 
 
-@pytest.mark.sample(3)
 @each
 def test_it_replaces_the_listing_and_everything_that_it_would_inherit(change):
     for entry in change.results:
@@ -63,7 +62,6 @@ def test_it_replaces_the_listing_and_everything_that_it_would_inherit(change):
             assert listing["code"]["source"] not in text and "Also add" not in text
 
 
-@pytest.mark.sample(3)
 @each
 def test_stacks_on_which_it_is_not_tested_get_the_pattern(change):
     answers = answers_for(change, change.results[0].recipe)[0]
@@ -76,7 +74,6 @@ def test_stacks_on_which_it_is_not_tested_get_the_pattern(change):
         assert result_view(answers | stack)["pull_request"] is None, stack
 
 
-@pytest.mark.sample(3)
 @each
 def test_it_is_withdrawn_with_its_pattern(change):
     answers = answers_for(change, change.results[0].recipe)[0]

@@ -60,7 +60,6 @@ def test_warnings_and_the_teams_own_words_are_not_folded(form: str) -> None:
     assert "\n\n[Checklist answers](" in rest.split("</details>")[1]
 
 
-@pytest.mark.sample(12)
 @pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_only_the_steps_and_the_code_are_folded(recipe: str) -> None:
@@ -163,7 +162,6 @@ def test_the_fold_renders_in_commonmark_and_on_the_website(form: str) -> None:
         assert "<li>" in folded and "<pre" in folded and "```" not in folded
 
 
-@pytest.mark.sample(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("pattern", catalogue().patterns)
 def test_every_route_has_a_result_and_a_record(pattern):

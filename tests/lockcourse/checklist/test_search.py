@@ -149,8 +149,7 @@ def test_every_pattern_is_found_by_name_and_leads_to_a_problem():
         assert problems_of(pattern.id)
 
 
-@pytest.mark.repeat
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_every_list_of_phrases_belongs_to_a_recipe_and_leads_to_it():
     text = Path(module.__file__).with_name("search_phrases.toml").read_text("utf-8")
     for recipe, phrases in tomllib.loads(text).items():
@@ -173,8 +172,7 @@ def test_a_story_counts_for_the_recipe_that_it_names(monkeypatch):
     assert found("zebra giraffe")[0] == "deadlock_found"
 
 
-@pytest.mark.repeat
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_floor_lets_real_stories_through_that_the_index_has_not_seen(monkeypatch):
     lines = Path(module.__file__).with_name("situations.jsonl").read_text("utf-8").splitlines()
     situations = [json.loads(line) for line in lines]

@@ -10,7 +10,7 @@ from lockcourse.checklist.web import serve_page
 from lockcourse.command import commands
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_url_is_flushed_when_stdout_is_redirected(monkeypatch):
     file = io.BytesIO()
     stdout = io.TextIOWrapper(file, encoding="utf-8")

@@ -13,7 +13,7 @@ from locklab.command.report.advice import Advice
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.views import result_view
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 #: From the first menu to the result of a recipe with code, and the answers to the stack questions.
 DEADLOCK = ("1213", "=Under load", "=only use the database")

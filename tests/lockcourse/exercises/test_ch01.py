@@ -39,10 +39,10 @@ def subtract_then_refund(me, customer_id, price):
     return False
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "answer",
-    [update(), pytest.param(transaction("FOR UPDATE"), marks=pytest.mark.repeat(portable=True))],
+    [update(), transaction("FOR UPDATE")],
 )
 def test_safe_answer_passes(answer):
     mark = spend_credit(answer)
@@ -75,7 +75,6 @@ def test_a_lost_update_is_described_without_its_fix():
     assert spend_credit(transaction("")).sentence.endswith("but deducted 30.")
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mysql")
 def test_the_write_that_loses_an_update_changes_a_row_on_mysql():
     svg = timeline(spend_credit(transaction(""), database="mysql").trace).svg

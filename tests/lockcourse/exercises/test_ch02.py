@@ -42,7 +42,7 @@ def test_the_starters_bug_is_described_without_its_fix():
     assert grade_python(cell("def request_export")).sentence.endswith("exports forever.")
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_the_feedback_names_the_starters_mistakes_one_by_one():
     source = cell("def request_export")
     for feedback, *fix in [
@@ -98,8 +98,7 @@ IN_PYTHON = {
 }  # fmt: skip
 
 
-@pytest.mark.sample(6)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", IN_PYTHON)
 def test_a_python_answer_is_graded(name):
     feedback, *replacements = IN_PYTHON[name]
@@ -132,7 +131,6 @@ IN_PHP = {
 }  # fmt: skip
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 @pytest.mark.parametrize("name", IN_PHP)
 def test_a_php_answer_is_graded(name):
@@ -141,7 +139,6 @@ def test_a_php_answer_is_graded(name):
     assert_graded(ch02.export_lock(edited(solution, replacements)), feedback)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(("folder", "feedback"), [(".", "no TTL"), ("solutions", "")])

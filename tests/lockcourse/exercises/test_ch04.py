@@ -21,7 +21,6 @@ def test_postgresql_grades_the_refund():
     assert "overwrote" in safe_refund(f"{ADD} WHERE id = 1", database="postgresql").sentence
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mysql")
 def test_mysql_accepts_the_chapters_idiom():
     sql = "UPDATE customers c SET c.credit = credit + 20, fence = LAST_INSERT_ID({}) WHERE id = 1"

@@ -12,7 +12,7 @@ def test_predictions_agree_with_the_text():
     assert [question.answer() for question in QUESTIONS.values()] == ["waits"]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("constraint", "solved"),
     [
@@ -29,7 +29,7 @@ def test_once_per_customer(constraint, solved):
     assert ch05.once_per_customer(sql).solved is solved
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("condition", "solved"),
     [
@@ -76,7 +76,6 @@ STEPS = {
 }
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "feedback"),

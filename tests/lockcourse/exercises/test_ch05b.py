@@ -5,7 +5,7 @@ import pytest
 from lockcourse.exercises import ch05b
 from lockcourse.questions.ch05b import QUESTIONS
 
-pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
+pytestmark = pytest.mark.slow
 
 COUNT = "SELECT COUNT(*) FROM cards WHERE customer_id = {}"
 LOCK = "SELECT credit FROM customers WHERE id = {} FOR UPDATE"
@@ -40,7 +40,6 @@ def test_keep_one_card(opening, solved):
     assert mark.solved is solved, mark
 
 
-@pytest.mark.repeat
 def test_parent_lock_does_not_prevent_write_skew_at_postgresql_repeatable_read():
     mark = ch05b.keep_one_card(remove_card_after(["BEGIN ISOLATION LEVEL REPEATABLE READ", LOCK]))
     assert "A returned True; B returned True" in mark.sentence
@@ -59,7 +58,6 @@ def remove_card_after(opening):
     return remove_card
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("rows_to_lock", "solved"),
     [

@@ -9,7 +9,7 @@ from redis import RedisError
 from lockcourse.exercises.ch06 import credit_return
 from lockcourse.locks import COMPARE_AND_DELETE
 
-pytestmark = [pytest.mark.needs("postgresql"), pytest.mark.slow, pytest.mark.sample(2)]
+pytestmark = [pytest.mark.needs("postgresql"), pytest.mark.slow]
 
 READ = "SELECT customer_id, amount, state FROM returns WHERE id = ?"
 RECORD = "UPDATE returns SET state = 'credited' WHERE id = ?"
@@ -147,14 +147,12 @@ WRONG = {
 }
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("job", CORRECT.values(), ids=CORRECT)
 def test_correct_answers_pass(job):
     mark = credit_return(job)
     assert mark.solved, mark
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("name", WRONG)
 def test_mistakes_are_explained(name):
     job, feedback, *about_redis = WRONG[name]

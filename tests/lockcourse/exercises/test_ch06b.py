@@ -72,8 +72,7 @@ def dropping_late_jobs(me, shop, at, send):
         claiming()(me, shop, at, send)
 
 
-@pytest.mark.sample(5)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("job", "feedback"),
     [
@@ -102,7 +101,7 @@ def test_an_answer_gets_the_right_feedback(job, feedback):
     assert_graded(hourly_summary(job), feedback)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_feedback_names_redis_pys_release():
     def job(me, shop, at, send):
         with me.redis.lock("lock", timeout=60):

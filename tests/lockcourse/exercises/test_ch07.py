@@ -9,7 +9,7 @@ from lockcourse.exercises import ch07
 from lockcourse.locks import COMPARE_AND_DELETE
 from locklab.stores import ServiceTimeout
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def answer(key="refund-{refund}", timeout="requeue", guard="state", missing="requeue"):
@@ -57,7 +57,6 @@ def under_a_redis_lock(me, order, refund):
         me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "job", [answer(), answer(timeout="raise", guard="lookup", missing="raise"), under_a_redis_lock]
 )
@@ -66,7 +65,6 @@ def test_correct_answers_pass(job):
     assert mark.solved, mark
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("job", "feedback"),
     [
@@ -101,7 +99,6 @@ def test_a_job_that_finds_no_row_must_end_its_transaction():
     assert "finds no row. A worker leaves its transaction open" in ch07.refund(job).sentence
 
 
-@pytest.mark.repeat
 def test_a_row_lock_works_on_a_chosen_database_but_must_be_released():
     def job(me, order, refund, *, commit_after=("ack", "requeue")):
         me.shared.db.execute("BEGIN")

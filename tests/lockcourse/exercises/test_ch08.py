@@ -48,7 +48,6 @@ WRONG = {
 }
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("name", WRONG)
 def test_rejects(name):
     worker, feedback = WRONG[name]
@@ -57,7 +56,6 @@ def test_rejects(name):
     assert feedback in mark.sentence
 
 
-@pytest.mark.repeat
 def test_a_shipped_order_must_not_be_reported_as_canceled():
     def worker(me):
         db = me.shared.db

@@ -22,12 +22,10 @@ def grade(searches):
     )
 
 
-@pytest.mark.repeat
 def test_accepts_one_search_per_safeguard():
     assert grade(SEARCHES.values()).solved
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("omitted", SEARCHES)
 def test_names_the_surviving_mutant(omitted):
     mark = grade([search for name, search in SEARCHES.items() if name != omitted])
@@ -35,7 +33,6 @@ def test_names_the_surviving_mutant(omitted):
     assert omitted in mark.sentence
 
 
-@pytest.mark.repeat
 def test_no_check_of_the_lock_catches_the_mutant_that_sells_nothing():
     mark = grade([SEARCHES["version check"], SEARCHES["no TTL"], {"check": correct_lock}])
     assert not mark.solved

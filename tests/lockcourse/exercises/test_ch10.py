@@ -82,7 +82,6 @@ def locked(sell, ttl):
     return buy
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("answer", [lua, watch, watch_with_retry, locked(lua, 10)])
 def test_correct_answers_pass(answer):
     mark = ch10.flash_sale(answer)
@@ -102,7 +101,6 @@ def test_a_lua_error_names_its_line(script, error):
     assert re.match(error, mark.sentence)
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("answer", "feedback"),
     [
@@ -136,7 +134,6 @@ def test_wrong_answers_get_specific_feedback(answer, feedback):
         ("$r->set('lock', bin2hex(random_bytes(16)), ['nx', 'ex' => 10])", "pauses"),
     ],
 )
-@pytest.mark.repeat
 def test_php_is_graded_the_same_way(guard, feedback):
     sell = "if ($r->get('stock') > 0) $r->multi()->decr('stock')->rPush('orders', 'x')->exec();"
     mark = ch10.flash_sale(f"{CONNECT} if ({guard}) {{ {sell} $r->del('lock'); }}")

@@ -44,7 +44,6 @@ ONLY_RIGHT_ON_MYSQL = pytest.mark.parametrize(
 )
 
 
-@pytest.mark.sample(1)
 @ONLY_RIGHT_ON_MYSQL
 @pytest.mark.needs("mysql")
 def test_correct_mysql_passes_on_mysql(grader, answer, feedback):
@@ -52,7 +51,7 @@ def test_correct_mysql_passes_on_mysql(grader, answer, feedback):
     assert mark.solved, mark
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @ONLY_RIGHT_ON_MYSQL
 def test_postgresql_names_the_difference_and_the_setting(grader, answer, feedback):
     mark = grader(answer)

@@ -51,7 +51,6 @@ def run(source, language):
     return variables["mark"]
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("php", "postgresql")
 @pytest.mark.parametrize(
     ("language", "edited", "graded"),
@@ -81,7 +80,7 @@ def test_the_chosen_language_is_graded_unless_only_the_other_was_edited(language
     assert progress.load(Path()) == expected
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.needs("postgresql")
 def test_a_cell_from_an_earlier_edition_grades_what_it_passes():
     SPEND.answer_file.write_text(SPEND.solution())
@@ -89,7 +88,6 @@ def test_a_cell_from_an_earlier_edition_grades_what_it_passes():
     assert run(source, "php").graded == PYTHON_GRADED
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("php", "postgresql")
 @pytest.mark.parametrize(
     ("edit", "remark", "saved"),
@@ -115,7 +113,7 @@ def test_an_unknown_language_is_refused():
         exercises.ch01.spend_credit(print, language="ruby")
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("form", forms().values(), ids=lambda form: form.name)
 def test_each_php_form_has_a_starter_and_a_cell_that_passes_the_language(form):
     former = former_exercises().get(form.name)

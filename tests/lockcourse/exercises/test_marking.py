@@ -72,7 +72,7 @@ def test_a_failed_mark_shows_a_timeline_without_a_click():
     assert "me.redis.get" in mark._repr_html_() and "me.redis.get" not in visible(mark)
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_only_a_long_timeline_scrolls():
     def long(me):
         for key in range(60):
@@ -115,7 +115,7 @@ def ignoring_errors(*words):
     return answer
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "sentence", "excerpt"),
     [

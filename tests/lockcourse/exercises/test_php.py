@@ -55,7 +55,6 @@ HIDDEN = "try {\n$redis->incr($key, []);\n} catch (\\Throwable) {}"
 LUA = '$lua = \'\nif redis.call("INCR", KEYS[1]) > "0" then\nend\';\n$redis->eval($lua, [$key], 1);'
 
 
-@pytest.mark.sample(3)
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(
     ("body", "sentence", "listing"),
@@ -136,7 +135,6 @@ def spend(body):
     return ch01.spend_credit(code, database="mysql")
 
 
-@pytest.mark.sample(3)
 @pytest.mark.needs("php", "mysql")
 @pytest.mark.parametrize(
     ("body", "start", "blames_sql"),

@@ -17,7 +17,7 @@ GRADERS = {
     "07-refund": ch07.refund,
 }
 MYSQL = pytest.param("mysql", marks=pytest.mark.needs("mysql"))
-MARIADB = pytest.param("mariadb", marks=[pytest.mark.needs("mariadb"), pytest.mark.repeat])
+MARIADB = pytest.param("mariadb", marks=pytest.mark.needs("mariadb"))
 
 
 def variation(exercise, *replacements):
@@ -39,7 +39,7 @@ def assert_graded(mark, feedback):
     ("exercise", "feedback"),
     [
         ("02-export", "no TTL"),
-        pytest.param("06-restock", "lock is busy", marks=pytest.mark.repeat),
+        ("06-restock", "lock is busy"),
         ("06b-summary", "sent twice"),
         ("07-refund", "customer got 0"),
     ],
@@ -48,7 +48,6 @@ def test_the_starter_fails(exercise, feedback):
     assert_graded(GRADERS[exercise](STARTERS / f"{exercise}.php"), feedback)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("exercise", GRADERS)
 def test_the_solution_passes(exercise):
     """The solutions with SQL run on PostgreSQL here."""
@@ -56,9 +55,7 @@ def test_the_solution_passes(exercise):
 
 
 @pytest.mark.parametrize("database", [MYSQL, MARIADB])
-@pytest.mark.parametrize(
-    "exercise", [pytest.param("06-restock", marks=pytest.mark.repeat), "07-refund"]
-)
+@pytest.mark.parametrize("exercise", ["06-restock", "07-refund"])
 def test_the_solution_passes_on_the_other_databases(exercise, database):
     assert_graded(GRADERS[exercise](variation(exercise), database=database), "")
 
@@ -99,7 +96,6 @@ def on_databases(variations):
             yield name, "postgresql"
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(("name", "database"), [*on_databases(RESTOCKS)])
 def test_a_restock_is_graded(name, database):
     feedback, *replacements = RESTOCKS[name]
@@ -139,7 +135,6 @@ REFUNDS = {
 }  # fmt: skip
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(("name", "database"), [*on_databases(REFUNDS)])
 def test_a_refund_is_graded(name, database):
     feedback, *replacements = REFUNDS[name]

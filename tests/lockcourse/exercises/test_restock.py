@@ -8,7 +8,7 @@ from redis import RedisError
 from lockcourse.exercises import ch06
 from lockcourse.locks import COMPARE_AND_DELETE
 
-pytestmark = [pytest.mark.slow, pytest.mark.sample(2)]
+pytestmark = pytest.mark.slow
 
 
 def answer(key="lock:stock:{product}", busy="requeue", down="requeue", ttl=10, release="owner"):
@@ -66,7 +66,6 @@ def ignore_database_errors(me, product):
     return "ack"
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("job", [answer(), answer(down="raise"), retry_then(answer())])
 def test_correct_answers_pass(job):
     mark = ch06.restock(job)

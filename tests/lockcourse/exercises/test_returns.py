@@ -48,7 +48,6 @@ def test_the_solution_passes():
     assert mark.solved, mark
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("bug", DAMAGE)
 def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
     mark = returns_webhook(pull_request(**{name: name != bug for name in DAMAGE}))
@@ -56,13 +55,11 @@ def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
     assert not re.search("lock|commit|unique|idempot|atomic|stale", mark.sentence, re.IGNORECASE)
 
 
-@pytest.mark.repeat
 def test_a_lost_update_is_shown_without_a_harmless_redelivery():
     mark = returns_webhook(pull_request(redelivery_fixed=True, save_fixed=False, lock_fixed=False))
     assert DAMAGE["save_fixed"] in mark.sentence and "again" not in mark.sentence
 
 
-@pytest.mark.repeat
 def test_a_return_that_a_conflict_left_half_done_must_be_finished_later():
     mark = returns_webhook(commits_a_conflict)
     assert not mark.solved and "the shop now counts 9 instead of 11" in mark.sentence
@@ -84,7 +81,6 @@ def test_an_exception_in_an_undisturbed_delivery_is_reported():
     assert "ZeroDivisionError" in returns_webhook(lambda *_: 1 / 0).sentence
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "mysql")
 def test_the_php_starter_fails_and_the_solution_passes():
     assert DAMAGE["redelivery_fixed"] in returns_webhook(STARTER, database="mysql").sentence
@@ -98,7 +94,6 @@ def each_design(designs):
     return pytest.mark.parametrize(("name", "database"), cases)
 
 
-@pytest.mark.repeat
 @each_design(CORRECT)
 def test_correct_designs_pass(name, database):
     handler, migration = CORRECT[name]
@@ -106,7 +101,6 @@ def test_correct_designs_pass(name, database):
     assert mark.solved, mark
 
 
-@pytest.mark.repeat
 @each_design(WRONG)
 def test_wrong_designs_fail(name, database):
     handler, migration, feedback = WRONG[name]
@@ -114,7 +108,6 @@ def test_wrong_designs_fail(name, database):
     assert not mark.solved and re.search(feedback, mark.sentence), mark
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 @pytest.mark.parametrize("database", [pytest.param("mysql", marks=MYSQL), "postgresql"])
 @pytest.mark.parametrize("bug", [*DAMAGE, None])
@@ -124,7 +117,6 @@ def test_the_php_starter_needs_all_three_fixes(bug, database):
     assert mark.solved == (bug is None) and DAMAGE.get(bug, "") in mark.sentence, mark
 
 
-@pytest.mark.repeat
 def test_the_starters_timeline_opens_on_the_second_refund():
     html = returns_webhook(pull_request())._repr_html_()
     assert "Step 15 repeats the refund of step 5." in html

@@ -32,7 +32,7 @@ def remove_after(*queries):
     ("queries", "is_stale"),
     [
         ((COUNT, LOCK, COUNT), True),
-        pytest.param((COUNT, LOCK, COUNT_IN_LOCK), True, marks=pytest.mark.repeat),
+        ((COUNT, LOCK, COUNT_IN_LOCK), True),
         ((COUNT, COUNT), False),
     ],
 )
@@ -42,14 +42,13 @@ def test_the_snapshot_is_blamed_only_if_it_defeats_a_lock(database, queries, is_
     assert mark.sentence.count(STALE_SNAPSHOT) == is_stale
 
 
-@pytest.mark.repeat
 def test_a_locking_subquery_takes_no_snapshot():
     lock = LOCK_IN_COUNT.format("ORDER BY id FOR UPDATE")
     assert ch05b.keep_one_card(remove_after(lock, COUNT)).solved
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.parametrize("reads_again", [pytest.param(True, marks=pytest.mark.repeat), False])
+@pytest.mark.parametrize("reads_again", [True, False])
 def test_an_old_variable_is_not_taken_for_an_old_snapshot(reads_again):
     def spend(me, customer, price):
         db, read = me.shared.db, "SELECT credit FROM customers WHERE id = ?"

@@ -4,7 +4,6 @@ import pytest
 
 from lockcourse.exercises import ch01, ch05, ch05b, ch06, ch08
 from lockcourse.workbook.files import CHECKOUT
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("php")
 
@@ -19,12 +18,8 @@ EXERCISES = {
     "08-cancel.php": (ch08.cancel_once, "failover breaks"),
 }
 NEEDS = {"mysql": ["mysql"], "postgresql": [], "mariadb": ["mariadb", "mysql"]}
-#: CI tests the other graders with Python answers.
-IN_CI = ("05b-transfer.php", "mysql")
 RUNS = [
-    pytest.param(
-        name, database, marks=[pytest.mark.needs(*needs), *repeat_unless((name, database) == IN_CI)]
-    )
+    pytest.param(name, database, marks=pytest.mark.needs(*needs))
     for name in EXERCISES
     for database, needs in NEEDS.items()
 ]
@@ -59,7 +54,6 @@ def cash_in(opening, *, commit="$db->commit();"):
 BEGIN, LOCK = "$db->beginTransaction();", '$db->query("$read FOR UPDATE");'
 
 
-@pytest.mark.repeat
 def test_code_that_is_safe_only_on_postgresql_is_rejected():
     mark = ch05.cash_in_gift_card(cash_in(f"{BEGIN} $db->query($read); {LOCK}"))
     assert not mark.solved

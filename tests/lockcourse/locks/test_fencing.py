@@ -238,7 +238,6 @@ RULES = [
 ]
 
 
-@pytest.mark.repeat
 def test_a_fenced_row_rejects_stale_writes():
     found = explore(writer(), check=RULES, setup=a_row, pauses=2, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
@@ -318,7 +317,6 @@ def test_renewal_keeps_the_lease_alive_past_its_ttl():
     assert trace.steps[-1].at_ms == 200
 
 
-@pytest.mark.repeat
 def test_no_lock_remains_after_the_work_ends():
     found = explore(
         working(), check=lambda lab: None if lab.redis.get("lock") is None else "left", pauses=1
@@ -335,14 +333,12 @@ RENEWAL_RULES = [
 ]
 
 
-@pytest.mark.repeat
 def test_work_continues_only_while_the_lease_is_held():
     found = explore(working(2), check=[*RENEWAL_RULES, loss_detected], pauses=2, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
     assert all(found.dangers.values())
 
 
-@pytest.mark.repeat
 def test_a_holder_that_compensates_after_the_loss_is_caught():
     found = explore(working(2, stops=False), check=nothing_after_loss, pauses=2)
     assert (
@@ -373,7 +369,6 @@ def test_a_safety_margin_stops_the_work_earlier():
     assert replay(working(4, margin_ms=30), moves, workers="A").pending["A"].value == "lost"
 
 
-@pytest.mark.repeat
 def test_an_extra_deadline_lets_the_search_reach_the_safety_margin():
     """The search advances time only to deadlines, so C's sleep adds one at 70 ms."""
 

@@ -223,7 +223,7 @@ def test_check_then_act_violates_mutual_exclusion_but_set_nx_does_not():
     assert shortest("take then expire", mutual_exclusion, pauses=0) == HOLDS
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_crash_leaks_the_lock_unless_the_ttl_is_set_atomically():
     rule = freed_after_crash.on("lock")
     assert shortest("take then expire", rule, faults="!") == "A A!"
@@ -231,7 +231,7 @@ def test_a_crash_leaks_the_lock_unless_the_ttl_is_set_atomically():
         assert shortest(variant, rule, faults="!") == HOLDS
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_only_compare_and_delete_protects_the_next_holder():
     assert shortest("constant value", only_the_owner_releases) == "A A t B A"
     assert shortest("check then delete", only_the_owner_releases) == "A A A t B A"
@@ -239,7 +239,7 @@ def test_only_compare_and_delete_protects_the_next_holder():
     assert shortest("compare and delete", only_the_owner_releases, pauses=2, faults="?~!") == HOLDS
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_pause_violates_mutual_exclusion_for_every_lease():
     assert shortest("take then expire", mutual_exclusion) == "A A t B B"
     for variant in LEASES:

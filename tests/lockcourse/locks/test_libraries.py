@@ -83,7 +83,6 @@ COUNTS = [
 ]
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("worker", "workers", "pauses", "faults", "schedules", "violating", "worked"), COUNTS
 )
@@ -100,7 +99,6 @@ def test_without_faults_every_worker_acquires_or_gives_up():
         assert explore(worker, check=every_waiter_ends, pauses=0).violating == 0
 
 
-@pytest.mark.repeat
 def test_only_the_owner_releases_a_library_lock():
     for worker, key in ((redis_py, LOCK), (python_redis_lock, f"lock:{LOCK}")):
         rule = only_the_owner_releases.on(key)
@@ -235,7 +233,6 @@ def what_others_see():
     return [*seen, dict(fakeredis._commands.SUPPORTED_COMMANDS)]
 
 
-@pytest.mark.repeat
 def test_no_patching_is_left_behind():
     def run():
         def understands_more(lab):
@@ -339,7 +336,6 @@ def renewing(me):
     return "done"
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("workers", "pauses", "faults", "schedules", "violating", "worked"),
     [

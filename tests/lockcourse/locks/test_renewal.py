@@ -105,7 +105,6 @@ RULES = [
 ]
 
 
-@pytest.mark.repeat
 def test_release_and_renewal_satisfy_the_lease_invariants():
     worker = holder(("lua", "lua"))
     found = explore(worker, check=RULES, pauses=2, faults="?~!")
@@ -115,7 +114,6 @@ def test_release_and_renewal_satisfy_the_lease_invariants():
         assert met(worker, None, danger, pauses=2) > 0, danger
 
 
-@pytest.mark.repeat
 def test_all_command_variants_have_the_same_schedule_counts():
     """This suggests that an invariant checked for one variant holds for the others."""
     counts = {
@@ -126,7 +124,6 @@ def test_all_command_variants_have_the_same_schedule_counts():
     assert [verdict for verdict, *_ in counts] == [HOLDS]
 
 
-@pytest.mark.sample(1)
 @every_way
 def test_mutual_exclusion_holds_without_pauses(way):
     found = explore(holder(way), check=mutual_exclusion, setup=WAYS[way], pauses=0, faults="?")
@@ -134,7 +131,6 @@ def test_mutual_exclusion_holds_without_pauses(way):
     assert found.worked > 0
 
 
-@pytest.mark.sample(1)
 @every_way
 def test_a_pause_after_renewal_violates_mutual_exclusion(way):
     """A renewed lease can still expire, so the resource must reject the stale write."""
@@ -176,7 +172,6 @@ def mutant(method, mutation):
     return holder(("lua", "lua"), lambda me, way: lock_of(me, way, kind=kind))
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("method", "mutation", "rule", "bounds", "caught_by"),
     [
@@ -356,7 +351,6 @@ def test_renewal_checks_the_owner_and_never_recreates_the_key(way):
     assert asked(way, lambda lock: lock.renew(grant()), held_by=None) == (Lost(), {})
 
 
-@pytest.mark.sample(2)
 @every_way
 @pytest.mark.parametrize("move", ["A?", "A~"])
 def test_a_timed_out_release_or_renewal_returns_unknown(way, move):
@@ -364,7 +358,6 @@ def test_a_timed_out_release_or_renewal_returns_unknown(way, move):
         assert isinstance(asked(way, call, move)[0], Unknown)
 
 
-@pytest.mark.sample(1)
 @every_way
 def test_a_key_of_the_wrong_type_returns_failed(way):
     for call in (lambda lock: lock.release(grant()), lambda lock: lock.renew(grant())):

@@ -135,7 +135,7 @@ def test_an_invalid_argument_is_named(given, part):
     assert part in str(error.value)
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_a_million_durations_are_supported():
     values = np.random.default_rng(5).lognormal(5, 1, 1_000_000).tolist()
     text = str(choose_ttl(values, **DAY))

@@ -9,7 +9,7 @@ import pytest
 from lockcourse.ttl.confidence import binomial_cdf, proportion_bounds, quantile
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("k", "n", "p"),
     [
@@ -56,7 +56,7 @@ def test_the_ranks_match_published_tables():
     assert found.name == "p50" and quantile(np.arange(1.0, 101), 0.999).name == "p99.9"
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("q", [0.5, 0.95, 0.99])
 def test_quantile_bounds_have_95_percent_coverage(q):
     random = np.random.default_rng(11)

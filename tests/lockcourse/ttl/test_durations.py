@@ -174,7 +174,7 @@ def test_values_that_look_like_seconds_produce_a_warning():
     assert read_durations(f"{OK} 50000").warnings == (), "a run may take very long"
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_many_values_are_read():
     for source in (np.full(100_000, 187.5), "187.5\n" * 100_000, "took\n" + "187.5 ms\n" * 100_000):
         assert len(read_durations(source)) == 100_000
@@ -193,7 +193,7 @@ def test_the_example_file_matches_its_generator():
 # -- Realistic files -------------------------------------------------------------------------------
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_no_ordinary_file_is_misread():
     found = [(sample, *judged(sample)) for sample in samples(250, seed=7)]
     assert [(sample.kind, why) for sample, how, why in found if how == WRONG] == []

@@ -215,7 +215,7 @@ def test_the_command_line_reports_errors_without_a_traceback(tmp_path, monkeypat
     assert "Run this in the project folder" in capsys.readouterr().err
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_outside_the_project_the_packaged_notebooks_are_copied(tmp_path, monkeypatch, capsys):
     (tmp_path / "lab.py").touch()  # the reader's own file
     (tmp_path / "notebooks").mkdir()
@@ -274,7 +274,7 @@ def reader(tmp_path: Path) -> Path:
     return tmp_path / "my-notebooks"
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_all_chapters_are_in_one_folder_and_their_links_work_outside_a_clone(reader):
     copies.update(ROOT / "notebooks", reader)
     assert {path.parent for path in reader.rglob("*.ipynb")} == {reader}
@@ -324,8 +324,7 @@ def test_the_copied_manual_has_no_dead_links(reader):
     assert dead == []
 
 
-@pytest.mark.repeat
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_an_empty_page_is_restored(reader):
     copies.update(ROOT / "notebooks", reader)
     page = reader / "manual/docs/laravel.md"
@@ -335,7 +334,7 @@ def test_an_empty_page_is_restored(reader):
     assert page.read_bytes() == content
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_an_up_to_date_folder_is_not_written_to(reader):
     copies.update(ROOT / "notebooks", reader)
     paths = [reader, *reader.rglob("*")]

@@ -54,7 +54,7 @@ def test_a_returning_reader_continues_in_their_chapter(became, tmp_path):
     assert "--LabApp.default_url=/lab/tree/my-notebooks/02-second.ipynb" in became
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, Jupyter would open a browser")
 @pytest.mark.timeout(120)
 def test_the_address_is_printed_without_the_readers_own_token(became, tmp_path):

@@ -33,7 +33,7 @@ def path(tmp_path):
     return path
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_regeneration_is_idempotent(path, monkeypatch, capfd):
     monkeypatch.chdir(path.parents[1])
     assert main(["regenerate"]) == 0

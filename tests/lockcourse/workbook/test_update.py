@@ -103,7 +103,6 @@ def reader(tmp_path: Path, upstream: Upstream) -> Reader:
     return Reader(tmp_path / "clone", upstream)
 
 
-@pytest.mark.repeat
 def test_git_ignores_the_readers_copies(reader):
     put_first(reader.mine / FIRST, "mine")
     (reader.mine / "notes.ipynb").write_text("mine")
@@ -140,7 +139,6 @@ def test_an_untouched_copy_is_updated(reader, upstream):
     assert first_line(reader.mine / FIRST) == "a better text"
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("renamed", [True, False])
 def test_work_in_a_renamed_or_removed_notebook_is_kept(reader, upstream, renamed):
     put_first(reader.mine / FIRST, "what I found out")
@@ -153,7 +151,6 @@ def test_work_in_a_renamed_or_removed_notebook_is_kept(reader, upstream, renamed
     assert (reader.mine / OTHER).exists() == renamed
 
 
-@pytest.mark.repeat
 def test_git_refuses_to_overwrite_an_edited_original(reader, upstream):
     """`--edit` is for authors, and lab.py warns that such edits may conflict with updates."""
     put_first(reader.folder / "notebooks" / FIRST, "mine")

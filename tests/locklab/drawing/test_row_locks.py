@@ -56,7 +56,6 @@ def test_an_insert_holds_a_lock_on_its_key_that_shows_when_another_waits(server)
     assert spans(story.row_locks) == {"db.customers (same key)": [("A", 2, 5)]}
 
 
-@pytest.mark.sample(7)
 @on_each_server
 @pytest.mark.parametrize(
     ("statements", "schedule", "expected"),

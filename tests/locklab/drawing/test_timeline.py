@@ -13,7 +13,7 @@ from locklab.drawing.timeline import timeline
 from locklab.drawing.vocabulary import COLOURS, LABEL_WIDTH, THEMES
 from tests.labkit.traces import TRACES
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 SVG = "{http://www.w3.org/2000/svg}"
 MONO = {"code", "number"}
@@ -39,7 +39,6 @@ def with_class(picture, *classes):
 # -- Properties of every timeline ------------------------------------------------------------------
 
 
-@pytest.mark.sample(2)
 def test_the_svg_has_an_accessible_name_and_description(trace):
     picture = timeline(trace)
     root = ET.fromstring(picture.svg)
@@ -51,7 +50,6 @@ def test_the_svg_has_an_accessible_name_and_description(trace):
     assert trace.spoken.replace("\x01", "\\x01") == steps
 
 
-@pytest.mark.sample(4)
 def test_every_step_shows_its_label_and_command(trace):
     root = ET.fromstring(timeline(trace).svg)
     moves = [e.text for e in with_class(root, "move")]
@@ -62,18 +60,15 @@ def test_every_step_shows_its_label_and_command(trace):
             assert step.command.replace("\x01", "\\x01") in hints
 
 
-@pytest.mark.sample(2)
 def test_numbers_have_at_most_one_decimal(trace):
     body = timeline(trace).svg.split("</style>")[1].split("<text")[0]
     assert not re.search(r"\d\.\d\d", body)
 
 
-@pytest.mark.sample(2)
 def test_rendering_is_deterministic(trace):
     assert timeline(trace).svg == timeline(trace).svg
 
 
-@pytest.mark.sample(7)
 def test_labels_do_not_overlap(trace):
     for one, other in combinations(list(_boxes(ET.fromstring(timeline(trace).svg))), 2):
         apart = one[2] <= other[0] or other[2] <= one[0] or one[3] <= other[1] or other[3] <= one[1]
@@ -91,7 +86,6 @@ def _boxes(root):
         yield left, y - size * 0.72, left + width, y + 1, text.text
 
 
-@pytest.mark.sample(7)
 def test_labels_stay_inside_the_viewbox(trace):
     root = ET.fromstring(timeline(trace).svg)
     _, _, width, height = map(float, root.get("viewBox").split())

@@ -31,7 +31,7 @@ from locklab.engine.runtime import process
 from tests.locklab.engine.programs import anything, counting, lease, look_then_take
 from tests.project.source import ROOT
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def one(me):
@@ -189,7 +189,6 @@ def test_hidden_state_is_reported_as_nondeterminism():
     refused(NondeterminismError, r"0 so far[\s\S]*SET runs 1", counts)
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     "tells",
     [
@@ -303,7 +302,6 @@ def test_an_exception_in_a_check_is_reported_with_the_outcomes():
     assert isinstance(error.__cause__, AttributeError)
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("answer", [True, False, 0, [], "".join])
 def test_a_check_must_return_none_or_a_string(answer):
     refused(
@@ -355,7 +353,7 @@ many = counting(40)
         ({"states_max": 100}, "states_max=100 was reached"),
         ({"states_max": 0}, "states_max=0 was reached"),
         ({"seconds_max": 0}, "seconds_max=0 was reached"),
-        pytest.param({"moves_max": 79}, "moves_max=79", marks=pytest.mark.repeat),
+        ({"moves_max": 79}, "moves_max=79"),
         ({"moves_max": 0}, "moves_max=0"),
     ],
 )
@@ -372,12 +370,10 @@ def test_states_max_is_an_exact_limit():
     assert explore(one, check=anything, states_max=needed + 1).exact
 
 
-@pytest.mark.repeat
 def test_a_just_sufficient_step_limit_gives_an_exact_result():
     assert explore(many, check=anything, moves_max=80).exact
 
 
-@pytest.mark.repeat
 def test_a_long_exploration_shows_progress(monkeypatch):
     monkeypatch.setattr("locklab.engine.progress.INITIAL_DELAY_S", 0)
     monkeypatch.setattr("locklab.engine.progress._REPORT_EVERY_S", 0)
@@ -454,7 +450,6 @@ def test_unsupported_blocking_commands_are_rejected_by_name(words):
     refused(NotModelled, f"{words[0]} blocks the connection", sends(*words))
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "words",
     [
@@ -620,7 +615,6 @@ def test_infinite_recursion_is_reported_as_an_exception():
     assert "RecursionError" in str(found)
 
 
-@pytest.mark.repeat
 def test_a_long_worker_does_not_exhaust_the_stack():
     def long(me):
         for _ in range(1_500):
@@ -702,7 +696,6 @@ def test_ctrl_c_inside_a_worker_stops_the_search():
     assert "gave up" in out and "no failing schedule before the search stopped" in out
 
 
-@pytest.mark.repeat
 def test_ctrl_c_between_steps_prints_a_partial_result():
     out = interrupted("check")
     assert "gave up" in out and "no failing schedule " in out

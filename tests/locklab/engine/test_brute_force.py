@@ -23,7 +23,7 @@ from tests.locklab.engine.brute import (
     enumerate_all,
 )
 
-pytestmark = [pytest.mark.slow, pytest.mark.sample(3)]
+pytestmark = pytest.mark.slow
 
 keys = st.sampled_from(KEYS)
 ttls = st.sampled_from([50, 100])
@@ -142,7 +142,6 @@ def _record_coverage(case, result):
     seen["both inside"] += bool(result.counterexample) and "both in" in result.counterexample.reason
 
 
-@pytest.mark.repeat
 def test_exploration_agrees_with_brute_force_on_generated_programs():
     """Compare the counts of all, violating and truncated schedules, and the counterexample."""
     seen.clear()
@@ -246,7 +245,6 @@ def agrees_on_late_and_lost(case):
     agrees_with_brute_force.hypothesis.inner_test(case)
 
 
-@pytest.mark.repeat
 def test_delays_and_server_faults_agree_with_brute_force():
     seen.clear()
     agrees_on_late_and_lost()
@@ -348,7 +346,6 @@ def blocking_under_faults_agrees(case):
     agrees_with_brute_force.hypothesis.inner_test(case)
 
 
-@pytest.mark.repeat
 def test_blocking_commands_under_server_faults_agree_with_brute_force():
     """A blocked client gets an error as soon as its connection breaks, and no later reply."""
     seen.clear()
@@ -405,7 +402,6 @@ def threads_agree(case):
     agrees(dict(zip(names, case["programs"], strict=False)), case)
 
 
-@pytest.mark.repeat
 def test_threads_agree_with_brute_force():
     """Threads wait for events, locks and timeouts, and a crash ends all of them."""
     seen.clear()
@@ -451,7 +447,6 @@ def tasks_agree(case):
     agrees(dict(zip(names, case["programs"], strict=False)), case, as_tasks)
 
 
-@pytest.mark.repeat
 def test_tasks_of_an_event_loop_agree_with_brute_force():
     """Tasks interleave like threads, and wait for events and timeouts."""
     seen.clear()
@@ -546,7 +541,6 @@ def waits_as_brute_force_does(case):
     agrees_with_brute_force.hypothesis.inner_test(case)
 
 
-@pytest.mark.repeat
 def test_blocking_commands_agree_with_brute_force():
     """Blocked clients are served in order of arrival by any kind of push, or time out."""
     seen.clear()

@@ -11,7 +11,6 @@ from locklab import LabkitError, correct_lock, explore, serializable_outcome
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import sqlite
 from tests.locklab.engine.invariants.locks.workers import acquire, correct, count, fill, release
-from tests.tiers import repeat_unless
 
 SEND = "redis.call('RPUSH', 'codes', redis.call('TIME')[1])"
 
@@ -117,10 +116,7 @@ DOUBTFUL = {
 
 @pytest.mark.parametrize(
     "name",
-    [
-        pytest.param(name, marks=repeat_unless(name not in ("leftover", "skipped release")))
-        for name in DOUBTFUL
-    ],
+    DOUBTFUL,
 )
 def test_a_condition_is_undecided_and_the_printed_option_accepts_it(name):
     worker, options, reason, risks, has_schedule = DOUBTFUL[name]
@@ -148,8 +144,7 @@ RIGHT = {
 }
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", RIGHT)
 def test_a_right_program_needs_no_option(name):
     worker, options = RIGHT[name]
@@ -185,7 +180,7 @@ def test_a_risk_in_the_wrong_place_names_the_right_one():
         correct_lock.accepting("leftover:k")
 
 
-@pytest.mark.parametrize("accept", [pytest.param((), marks=pytest.mark.repeat), "leftover:credits"])
+@pytest.mark.parametrize("accept", [pytest.param((), marks=pytest.mark.slow), "leftover:credits"])
 def test_a_violation_wins(accept):
     result = check(spends_a_credit_first(), pauses=1, accept=accept)
     assert (result.verdict, result.doubts, result.option_warnings) == (Verdict.VIOLATED, (), [])

@@ -11,7 +11,7 @@ from locklab import explore, replay, serializable_outcome
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.verdict import Reason
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 HOLDS = "holds within bounds"
 
@@ -104,7 +104,6 @@ def due_in(seconds):
     return lambda lab: lab.redis.zadd("delayed", {10: EPOCH_S + seconds})
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "pop", [sleeping_pop, *slow(blocking_pop(1), blocking_pop(0), pop_with_heartbeat)]
 )
@@ -118,14 +117,12 @@ def test_workers_end_idle_and_their_jobs_are_interleaved(pop):
     assert racy.counterexample.trace.steps[-1].notes[-2:] == ("A ended idle", "B ended idle")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("pop", [blocking_pop(1), *slow(sleeping_pop, blocking_pop(0))])
 def test_a_job_that_a_request_dispatches_is_run(pop):
     workers = {"A": queue_worker(pop=pop), "B": Program(lambda me: me.redis.rpush("jobs", 5))}
     assert search(workers, jobs=(), check=[serializable_outcome, balance_is(5)]).verdict == HOLDS
 
 
-@pytest.mark.repeat
 def test_a_job_that_another_queue_worker_dispatches_is_run():
     def pop_order(me):
         return me.redis.lpop("jobs") or time.sleep(3)
@@ -147,7 +144,6 @@ def test_a_request_may_run_between_two_jobs():
     assert search({"A": queue_worker(racy_add), "B": double}).verdict == "violated"
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("delay_s", [3_600, *slow(5, 30 * 86_400)])
 def test_a_delayed_job_is_run(delay_s):
     worker = queue_worker(add_and_acknowledge, pop_due)
@@ -155,7 +151,6 @@ def test_a_delayed_job_is_run(delay_s):
     assert search(worker, check=[serializable_outcome, balance_is(10)], **options).verdict == HOLDS
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("bounds", [{"faults": "A!"}, *slow({"pauses": 1})])
 def test_a_job_is_delivered_again_after_its_visibility_timeout(bounds):
     worker = queue_worker(add_and_acknowledge, pop_due)
@@ -269,7 +264,6 @@ def test_a_value_that_is_kept_between_jobs_does_not_count_as_serial():
     assert "balance is 30 at the end" in search(workers).counterexample.reason
 
 
-@pytest.mark.repeat
 def test_jobs_that_overtake_each_other_raise_the_job_order_doubt():
     worker = queue_worker(lambda me, job: me.redis.set("price", job))
     assert search(worker).cause.reason is Reason.JOB_ORDER_DIFFERS

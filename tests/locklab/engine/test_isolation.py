@@ -154,7 +154,7 @@ class TestServers:
             statsd.bind(("127.0.0.1", 0))
             assert_passes(talk)
 
-    @pytest.mark.slow(portable=True)
+    @pytest.mark.slow
     def test_a_driver_is_stopped_if_only_the_worker_imports_it(self, server):
         code = f"""
 from locklab import explore, serializable
@@ -277,7 +277,7 @@ class TestWhatNeedsNoOption:
         with open("data/ledger.csv", "a") as output, contextlib.redirect_stdout(output):
             assert_passes(lambda: sys.stdout.write("sold"))
 
-    @pytest.mark.slow(portable=True)
+    @pytest.mark.slow
     def test_an_import(self, tmp_path, monkeypatch):
         code = "import subprocess, sys; subprocess.run([sys.executable, '-V'])"
         Path("asks_version.py").write_text(code)

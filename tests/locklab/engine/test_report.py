@@ -28,7 +28,7 @@ VIOLATED = [
 ]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("worker, arguments", VIOLATED)
 def test_a_failure_shows_the_schedule_trace_and_a_working_replay_line(worker, arguments):
     with pytest.raises(AssertionError) as caught:
@@ -89,7 +89,7 @@ def test_giving_up_is_not_passing(bound):
         assert_holds(lease, check=mutual_exclusion, pauses=0, **bound)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_time_limit_can_interrupt_any_phase(monkeypatch):
     """Each clock read takes a second here, so each limit is reached at a different point."""
     ends = []
@@ -114,7 +114,7 @@ def test_doing_nothing_is_not_passing():
         assert_holds(never, check=mutual_exclusion)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_passing_report_lists_what_was_and_was_not_tried():
     found = explore(lease, check=mutual_exclusion, workers="AB", pauses=0)
     assert str(found).splitlines() == [

@@ -66,7 +66,7 @@ def test_a_doubt_is_drawn_but_a_pass_is_not():
     assert not drawn(explore(count, check=lambda lab: None))
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_failure_is_drawn_whatever_has_been_imported():
     code = """
 import sys

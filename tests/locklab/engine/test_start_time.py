@@ -62,8 +62,7 @@ def test_a_pause_is_claimed_only_if_there_was_a_deadline_to_reach(key, claim):
     assert f"2 workers, {claim}," in str(result)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("due", ["2030-03-17 17:46:40", "2030-03-17", "2026-03-17 17:46:40"])
 def test_work_that_is_not_due_yet_is_found_whatever_its_name(due):
     def worker(me):
@@ -92,7 +91,6 @@ else:
 """
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize(
     ("while_open", "has_race"),

@@ -79,7 +79,6 @@ def cook(locks_ticket):
     return worker
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_write_skew_with_the_reads_after_the_writes():
     found, shown = diagnosis_of(cook(locks_ticket=False), setup=kitchen)

@@ -70,7 +70,6 @@ def test_a_script_that_never_connects_gets_a_hint(php):
     assert message.endswith("    all done")
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_a_scheduler_that_starts_late_need_not_connect(php):
     only_at_midnight = PRELUDE.replace("<?php", '<?php if (gmdate("Hi") !== "0000") exit;')
@@ -115,7 +114,6 @@ def test_the_time_limit_interrupts_a_busy_program(php, monkeypatch):
     )
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("code", "reason"),
     [

@@ -48,7 +48,6 @@ def repeated_writes(worker):
     return list(result.blind_spots.repeated_paths[0].writes)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "code",
     [
@@ -64,7 +63,6 @@ def test_no_branch_is_shown_unless_both_workers_win(php, code):
     assert not passing(php(code)).blind_spots.repeated_paths
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("read", ["hKeys('sent')", "multi()->hLen('sent')->exec()"])
 def test_a_read_inside_the_branch_is_not_one_of_its_writes(php, read):
     branch = f"$redis->{read}; $redis->hMSet('sent', ['a' => 'b']);"
@@ -72,13 +70,11 @@ def test_a_read_inside_the_branch_is_not_one_of_its_writes(php, read):
     assert repeated_writes(php(code)) == ["HMSET sent a b"]
 
 
-@pytest.mark.repeat
 def test_ignored_data_is_no_branch(php):
     worker = php(REMIND + "$redis->incr('n');")
     assert not passing(worker, serializable_outcome.ignoring("reminded")).blind_spots.repeated_paths
 
 
-@pytest.mark.repeat
 def test_a_lock_helps_only_if_the_worker_checks_again(php):
     assert repeated_writes(php(LOCKED % "true")) == ["SET reminded yes"]
     assert not passing(php(LOCKED % "!$redis->get('reminded')")).blind_spots.repeated_paths
@@ -90,7 +86,7 @@ def test_the_keys_whose_ttl_was_not_compared_are_named(php):
     assert render_exploration(found).data["uncompared_ttls"] == ["hits"]
 
 
-@pytest.mark.parametrize("is_php", [pytest.param(True, marks=pytest.mark.repeat), False])
+@pytest.mark.parametrize("is_php", [True, False])
 def test_shared_memory_is_listed_as_not_tried_except_for_php(php, tmp_path, is_php):
     php("$redis->incr('n');")
     (tmp_path / "server.py").write_text(SERVER)

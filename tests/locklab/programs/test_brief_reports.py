@@ -119,7 +119,7 @@ def test_a_long_schedule_is_cut_to_twenty_lines_but_keeps_the_steps_of_its_cause
     assert len(re.findall("INCR", whole)) == 24
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_a_lock_gets_five_more_lines():
     def locked(me):
         if me.redis.set("lock", "held", nx=True, ex=5):
@@ -130,7 +130,7 @@ def test_a_lock_gets_five_more_lines():
     assert len(text.splitlines()) == 25 and steps_in(text)[:4] == [1, 2, 3, 4], text
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_a_narrow_terminal_still_gets_the_steps_that_the_text_mentions():
     text = report_of(many_writes, "A" + " B" * 14 + " A" * 13).text(Style(40))
     assert {int(n) for n in re.findall(r"step\s+(\d+)", text)} <= set(steps_in(text)), text
@@ -143,7 +143,7 @@ def with_sources(result, place):
     return replace(result, report=replace(result.report, failure=failure)).text(Style())
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_line_numbers_replace_the_code_only_if_it_does_not_fit():
     def place(number):
         return SourceLine("app/Other.php" if number == 1 else "app/Shop.php", number, False, "f();")
@@ -154,8 +154,7 @@ def test_line_numbers_replace_the_code_only_if_it_does_not_fit():
     assert re.search(r"1  A +GET n -> \(nil\) \(Other.php:1\)", text) and "28  A  :28  SET" in text
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("has_helper", [False, True])
 def test_the_steps_point_into_a_service_that_each_worker_calls_from_another_place(has_helper):
     result = report_of(many_writes, "A" + " B" * 14 + " A" * 13)

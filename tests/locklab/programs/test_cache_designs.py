@@ -9,7 +9,7 @@ import pytest
 
 from locklab.__main__ import main
 
-pytestmark = [pytest.mark.repeat, pytest.mark.needs("php", "virtual-time")]
+pytestmark = pytest.mark.needs("php", "virtual-time")
 
 MANUAL = (Path(__file__).parents[3] / "docs/check-a-lock.md").read_text("utf-8")
 SECTION = MANUAL.partition("## Check a cache")[2].partition("\n## ")[0]

@@ -14,7 +14,7 @@ from locklab.programs.capture import MAX_BYTES, Capture, OutputLimiter, line_bat
 from locklab.programs.determinism import random_values
 from tests.locklab.programs.python_program import command, search
 
-pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize(

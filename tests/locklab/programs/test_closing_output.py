@@ -12,7 +12,6 @@ echo 'OK at ', microtime(true);
 """
 
 
-@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from locklab.__main__ import main
 from locklab.command import explore as exploring
 from locklab.command.replay_line import command_line
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 HOLDS, VIOLATED = "--check=final:n=2", "--check=final:n=0"
 SUFFIXES = [".md", ".html", ".svg", ".sh"]
@@ -77,7 +77,6 @@ def test_a_file_created_during_the_search_is_kept(run, monkeypatch, check, expec
     assert Path("report.md").read_text() == "my work"
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("suffix", SUFFIXES)
 def test_an_empty_file_becomes_a_report_that_is_replaced_and_then_removed(run, suffix):
     file = Path(f"report{suffix}")

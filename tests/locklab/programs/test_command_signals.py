@@ -20,7 +20,7 @@ from locklab.stores import mariadb
 
 pytestmark = [
     pytest.mark.skipif(os.name != "posix", reason="POSIX signals (not on Windows)"),
-    pytest.mark.slow(portable=True),
+    pytest.mark.slow,
 ]
 
 INCREMENT = r"""
@@ -141,11 +141,7 @@ def test_sighup_interrupts_once_and_never_under_nohup(inherited, expected):
     ("arguments", "code"),
     [
         (["--version"], 0),
-        pytest.param(
-            ["explore", "--unprotected", "--workers=A", "--check=final:n=0", "--", *WORKER],
-            1,
-            marks=pytest.mark.repeat(portable=True),
-        ),
+        (["explore", "--unprotected", "--workers=A", "--check=final:n=0", "--", *WORKER], 1),
     ],
 )
 def test_a_closed_pipe_keeps_the_exit_code_and_prints_no_traceback(arguments, code, monkeypatch):

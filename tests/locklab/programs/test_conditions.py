@@ -65,7 +65,6 @@ def test_a_repeated_branch_is_undecided_until_its_risk_is_accepted(job, check):
     assert code == 0 and f"({RISK})" in report and "Warning" not in report
 
 
-@pytest.mark.repeat
 def test_the_json_has_the_repeated_write_and_its_schedule(job, check):
     job(REMIND)
     _, data = check("--json")
@@ -75,7 +74,6 @@ def test_the_json_has_the_repeated_write_and_its_schedule(job, check):
     assert write["source"][0]["code"] == "$redis->set('reminded', 'yes');"
 
 
-@pytest.mark.repeat
 def test_a_risk_that_matches_nothing_gets_a_warning(job, check):
     job(REMIND)
     options = "--accept", RISK, "--accept", "leftover:quota"
@@ -105,7 +103,6 @@ def charge(job, check, tmp_path):
     return run
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mysql")
 def test_a_charge_with_an_idempotency_key_passes_with_a_warning(charge):
     code, report = charge("$post('order-7');")
@@ -126,7 +123,6 @@ def test_a_charge_is_exempt_only_if_its_key_discards_the_repeat(charge, call, co
     assert actual == code and phrase in report, report
 
 
-@pytest.mark.repeat
 def test_a_wrong_total_is_undecided_until_the_output_is_called_a_log_or_a_result(job, check):
     job("""if ($name === 'B') { exit('total ' . array_sum($redis->mGet(['a', 'b']))); }
         $redis->decrBy('a', 10); $redis->incrBy('b', 10);""")
@@ -136,14 +132,12 @@ def test_a_wrong_total_is_undecided_until_the_output_is_called_a_log_or_a_result
     assert check("--set=a=100", "--output=compare")[0] == 1
 
 
-@pytest.mark.repeat
 def test_workers_that_divide_a_batch_may_print_other_counts(job, check):
     job("""$ship = fn ($order) => (int) ($redis->getSet($order, 'shipped') === 'paid');
         echo 'shipped ', $ship('order:1') + $ship('order:2'), ' orders';""")
     assert check("--set=order:1=paid", "--set=order:2=paid")[0] == 0
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("as_text", "arguments"),
     [
@@ -163,7 +157,6 @@ def test_assert_holds_accepts_a_risk(job, as_text, arguments, accept):
     assert list(map(str, result.accepted)) == [RISK]
 
 
-@pytest.mark.repeat
 def test_the_first_report_prints_a_command_that_passes(job, capsys):
     job(f"$redis->rPush('audit_log', 'begin'); {REMIND} $redis->rPush('audit_log', 'end');")
     assert main(["explore", "php worker.php", "--pauses=0"]) == 2
@@ -188,7 +181,6 @@ if (!$db->exec('UPDATE products SET stock = stock - 1 WHERE stock > 0')) exit(1)
 THANK = r'echo "To: a@example.org\nSubject: Order " . $db->lastInsertId() . "\n\nThanks\n";'
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize("before, after, code", [("", THANK, 0), (THANK, "", 1)], ids=["ok", "bug"])
 def test_accepting_a_refused_workers_row_does_not_accept_its_email(job, check, before, after, code):
@@ -214,7 +206,6 @@ $redis->set('tries:timer', 60, ['nx', 'ex' => 60]);
 $redis->setex('tries', 60, $redis->get('tries') + 1);"""
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_neither_a_limiter_nor_a_table_with_a_leftover_is_said_to_agree(job, capsys):
     job(BUY % (HIT, ""))
@@ -230,7 +221,6 @@ $db->exec('UPDATE products SET stock = stock - 1');
 $redis->del('lock');"""
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb", "virtual-time")
 def test_a_row_cannot_be_accepted_if_no_serial_run_refuses_its_request(job):
     job(CHARGE.partition("$post")[0] + ADD)
@@ -253,7 +243,6 @@ if (!$db->exec('UPDATE products SET stock = stock - 1 WHERE stock > 0')) exit(1)
 $db->prepare('INSERT INTO items VALUES (?, ?)')->execute([$uuid(), $cart]);"""
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb", "virtual-time")
 @pytest.mark.parametrize(
     "reuse, code",

@@ -102,7 +102,6 @@ FOR_EVER = '$redis->set("seen", time()); if (!$redis->setNx("lock", $name)) exit
 ONLY_IN_CODE = 'if ($redis->incr("turn") > 1 && time() < 1767225620) exit(0);' + SECTION
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("code", "reason"),
     [
@@ -135,7 +134,6 @@ def test_deadline_advances_time_to_an_expiry_known_only_to_the_code(explored, ph
     assert "A and B are both in the critical section" in output.out and code == 1
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("code", [OLD_LOCK, SINCE], ids=["end", "beginning"])
 def test_time_advances_past_a_lease_expiry_stored_in_a_value(explored, php, code):
     php(code)
@@ -146,7 +144,6 @@ def test_time_advances_past_a_lease_expiry_stored_in_a_value(explored, php, code
 ANOTHER_KEY = '$redis->set("visits", 1, ["px" => 50]);'
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("code", "more", "output"),
     [
@@ -229,7 +226,6 @@ def test_an_unsimulated_database_is_undecided(explored, php, tmp_path):
     assert names in output.out and "--sql schema.sql. The program must" in output.out and code == 1
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize("way", ["unix", "tcp"])
 def test_an_allowed_server_is_undecided_even_if_used_last(explored, php, tmp_path, way):
@@ -272,7 +268,6 @@ def test_real_databases_are_blocked(explored, php, tmp_path):
     assert code == 2
 
 
-@pytest.mark.repeat
 def test_spaces_around_an_equals_sign_are_ignored(explored):
     """A trailing space would change the key, and a leading one would make DECR fail."""
     found, code = explored("--set", "stock = 7", "--check", "final: stock = 5", "--pauses", "0")
@@ -294,7 +289,6 @@ echo "labkit: leave\\n";
 """
 
 
-@pytest.mark.repeat
 def test_a_worker_can_start_after_another_workers_lease_expires(explored, php):
     """B abandons the lock if it read the clock before the pause, but not if it starts after it."""
     php(ONE_TRY)
@@ -305,7 +299,6 @@ def test_a_worker_can_start_after_another_workers_lease_expires(explored, php):
     assert "starts late" in output.out
 
 
-@pytest.mark.repeat
 def test_an_unused_clock_reading_adds_no_schedules(explored, php):
     """If a program only logs the time, a pause and a late start are equivalent."""
     counts = []

@@ -31,7 +31,6 @@ def warm(lab):
     lab.redis.set("entry", "on", ex=60)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("setup", [warm, cold])
 def test_more_reads_of_a_constant_entry_cost_no_more_runs(php, setup):
     few, many = (check(php(REMEMBER + READ * n + SAFE + READ), setup) for n in (1, 5))
@@ -72,7 +71,6 @@ LOOK_ALIKES = {
 }
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("program", LOOK_ALIKES)
 def test_an_entry_whose_expiry_matters_still_expires(php, program):
     result = check(php(REMEMBER + LOOK_ALIKES[program]), warm)
@@ -94,21 +92,18 @@ def test_an_entry_stays_constant_beside_a_stored_time(php):
     assert result.verdict == "holds within bounds" and result.constant_entries == ("entry",)
 
 
-@pytest.mark.repeat
 def test_a_constant_entry_outlives_a_pause_that_ends_later(php):
     lease = f'if ($redis->set("lock", $name, ["nx", "ex" => 90])) {{ {SAFE} }}'
     result = check(php(REMEMBER + READ + lease + READ * 3), warm)
     assert result.time_passed and result.constant_entries == ("entry",)
 
 
-@pytest.mark.repeat
 def test_a_pause_still_ends_when_a_constant_entry_would_expire(php):
     code = f"$start = time(); {READ} if (time() - $start > 30) {{ {UNSAFE} }} else {SAFE}"
     result = check(php(REMEMBER + code), warm)
     assert result.verdict == "violated" and not result.counterexample.trace.added_deadlines
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize("is_in_transaction", [True, False])
 def test_a_fill_that_establishes_a_snapshot_is_not_constant(php, is_in_transaction):

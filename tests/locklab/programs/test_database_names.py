@@ -41,14 +41,13 @@ def report(typed, tmp_path):  # noqa: F811
     return run
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("dialect", DIALECTS)
 def test_a_second_database_is_undecided(dialect, report):
     assert BOTH in report(dialect, f'connect("shop").{ADD}; connect("ledger").{ADD}')
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("dialect", DIALECTS)
 def test_an_own_name_and_a_look_at_the_catalog_are_one_database(dialect, report):
     system, query = {
@@ -66,7 +65,6 @@ def test_a_violation_in_tables_that_only_seem_shared_is_not_reported(report):
     )
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize("switch", ['execute("USE `ledger`;")', 'connection.select_db("ledger")'])
 def test_a_connection_can_change_its_database(switch, report):

@@ -26,7 +26,7 @@ from locklab.programs.call_stacks import Frame
 from locklab.stores import mariadb, sqlite
 from tests.project.source import ROOT
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def shop(lab):
@@ -74,7 +74,6 @@ duplicate = check_then("SELECT id FROM item WHERE name = 'c'", [], INSERT)
 over_quota = check_then("SELECT count(*) FROM item", [(2,)], INSERT)
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("worker", "schedule", "check", "anomaly", "steps", "advice"),
     [
@@ -203,7 +202,6 @@ FIXES = {
 }
 
 
-@pytest.mark.sample(4)
 @pytest.mark.parametrize(("worker", "advice"), FIXES.values(), ids=FIXES)
 def test_the_fix_follows_from_what_a_serial_run_does(worker, advice):
     found = explore(worker, check=serializable, setup=shop, first=True)
@@ -227,7 +225,6 @@ def test_no_script_is_suggested_for_a_serialized_value():
     assert (found.anomaly, found.advice) == ("lost update", Advice.CHECKLIST)
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("order", "lines", "is_blamed"),
     [

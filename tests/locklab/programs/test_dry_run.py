@@ -74,7 +74,6 @@ def test_the_time_limit_stops_the_workers_before_their_first_command(dry_run):
     assert "Allow more time with --seconds" in data["doubts"][0]["message"]
 
 
-@pytest.mark.repeat
 def test_a_worker_that_never_ends(dry_run):
     code, text = dry_run("while (true) { $redis->get('job'); }", RACY)
     assert code == 3

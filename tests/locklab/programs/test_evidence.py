@@ -47,7 +47,6 @@ def test_the_serial_run_follows_the_verdict(php):
     }
 
 
-@pytest.mark.repeat
 @needs_php
 def test_the_serial_run_shows_emails_and_the_lock_that_refused_a_worker(php):
     code = """
@@ -63,7 +62,6 @@ def test_the_serial_run_shows_emails_and_the_lock_that_refused_a_worker(php):
     assert second == '  B finished, found the lock "mention" busy, and changed credit by +1.'
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "mariadb")
 def test_the_serial_run_shows_a_busy_lock_in_a_table(php):
     def setup(lab):
@@ -85,7 +83,6 @@ def test_the_serial_run_shows_a_busy_lock_in_a_table(php):
     )
 
 
-@pytest.mark.repeat
 @needs_php
 def test_a_second_order_is_shown_if_something_else_happens_in_it(php):
     result = passing(php("$name == 'A' ? $redis->del('draft') : $redis->append('draft', 's');"))

@@ -51,7 +51,6 @@ def program(script, folder, **environment):
     return process([compiled])
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "script",
     [pytest.param(script, marks=needing(script.split("/")[0])) for script in RUN],
@@ -68,7 +67,6 @@ def test_an_expired_lease_breaks_mutual_exclusion_in_every_library(script, tmp_p
     assert "token-A-1" in trace.steps[schedule.count("A") - 1].command
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("node")
 @pytest.mark.needs("virtual-time")
 def test_a_lost_reply_resets_the_connection_after_unrelated_timers_fire(tmp_path):
@@ -110,7 +108,6 @@ JOBS = {
 (JOB_LINES,) = (text for _, text in blocks_of("examples/README.md") if "RefundHandler" in text)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb", "virtual-time")
 @pytest.mark.parametrize("folder", [pytest.param(name, marks=needing(name)) for name in JOBS])
 def test_a_job_fails_and_its_fixed_version_passes(folder, typed, monkeypatch):  # noqa: F811
@@ -144,7 +141,6 @@ const { createClient } = require('@redis/client');
 """
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("node")
 def test_a_node_worker_has_the_same_schedules_as_its_python_version(tmp_path):
     (tmp_path / "worker.js").write_text(LOOK_THEN_TAKE)
@@ -196,7 +192,6 @@ def waits(me):
         me.sleep(6)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_an_asyncio_worker_matches_its_synchronous_version():
     """It sleeps equally long, and a pause before a command does not trigger its 5 s timeout."""

@@ -33,7 +33,6 @@ $redis->get("lock");
 virtual_time = pytest.mark.needs("virtual-time")
 
 
-@pytest.mark.sample(1)
 @virtual_time
 @pytest.mark.parametrize(("schedule", "found"), [("A? t A", '"A"'), ("A~ t A", "(nil)")])
 def test_a_lost_reply_causes_a_client_timeout(php, schedule, found):
@@ -119,7 +118,6 @@ client.incr("n"); time.sleep(0.25); client.incr("n")
         assert replay(worker, "A t A", workers="A").steps[1].at_ms == 250
 
 
-@pytest.mark.repeat
 @virtual_time
 def test_a_retry_loop_with_jitter_has_finitely_many_schedules(php):
     worker = php("""
@@ -234,7 +232,6 @@ def test_a_program_that_times_out_while_suspended_is_restarted(php, impatient):
         assert [execution.make(Move("", "A")).reply for _ in range(2)] == ["OK", '"A"']
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("unix_socket", [False, True])
 def test_a_timeout_just_before_the_reply_is_not_blamed_on_the_program(
     php, monkeypatch, impatient, unix_socket
@@ -274,7 +271,6 @@ def test_a_disturbed_program_is_restarted_but_not_forever(
     assert ("has been disturbed" in str(result)) != is_checked
 
 
-@pytest.mark.repeat
 @virtual_time
 def test_a_program_that_waits_for_the_sandbox_is_not_yet_blocked(php, monkeypatch, tmp_path):
     """Its timeout is visible only once it waits for the reply, however slow the sandbox is."""
@@ -304,7 +300,6 @@ def test_a_program_may_leave_a_reply_unread_on_purpose(php):
     assert replay(php(code, "", real_time=True), "A", workers="A").steps[0].reply == "1"
 
 
-@pytest.mark.repeat
 def test_a_replay_starts_each_program_once(php, tmp_path):
     """Startup dominates the cost of a run. Node, for example, takes a second."""
     started = tmp_path / "started.log"

@@ -21,7 +21,7 @@ from locklab.engine.report import HOLDS
 from locklab.stores import mariadb, postgres, sqlite
 from locklab.web.responses.response import Response
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def diagnosis_of(workers, schedule, setup=None, check=serializable_outcome):
@@ -48,7 +48,6 @@ def take(me, read, remove, tests_reply=False):
             me.redis.incr("used")
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("seed", "read", "remove", "advice"),
     [
@@ -194,7 +193,6 @@ def send(me, command):
     return me.redis.execute_command(*command.split())
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("push", "pop", "schedule"),
     [
@@ -279,7 +277,6 @@ def pay(me, lock, checks_again=False):
         sql(lock[1])
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("database", "lock", "name"),
     [
@@ -321,7 +318,6 @@ def test_the_fix_for_a_lock_that_can_expire_leads_on_to_a_design(claim, can_expi
     assert (alternative in report) is can_expire
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("lock", "is_lock"),
     [
@@ -383,7 +379,6 @@ def test_a_read_before_an_advisory_lock_that_ends_with_its_transaction():
     assert {5, 7, 8, 10} <= found.misuse.steps
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_second_read_is_not_advised_within_one_snapshot():
     def worker(me, locks_first=False):
@@ -420,7 +415,6 @@ def test_a_named_lock_that_does_not_keep_the_workers_apart(name, problem):
     assert problem in found.misuse.problem
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("takeover", "taken"),
     [

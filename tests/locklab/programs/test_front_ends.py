@@ -41,7 +41,6 @@ def declaring(**resources):
     return lambda lab: [setattr(lab.shared, *item) for item in resources.items()]
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("reason", "code", "check"),
     [

@@ -36,7 +36,6 @@ def check(tmp_path, monkeypatch):
     return run
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("label", WORK)
 def test_work_must_be_skipped_when_the_lock_is_busy(check, label):
     work, options = WORK[label]
@@ -51,13 +50,11 @@ def test_the_clients_timeout_is_not_taken_for_a_sleep_of_the_same_length(check):
         check("try { $acquire() or exit; } catch (RedisException) {} sleep(2); $release();")
 
 
-@pytest.mark.repeat
 def test_a_server_that_starts_too_late_may_find_nothing_due(check):
     code = f"$due = date('s') < 2; $redis->get('paused'); if ($due && $acquire()) {{ {FETCH} }}"
     assert "Never released" in check(code, **API)
 
 
-@pytest.mark.repeat
 def test_polling_for_a_child_process_takes_no_virtual_time(check):
     run = f"""$child = proc_open(['php', '-r', "{FETCH}"], [], $pipes);
     while (proc_get_status($child)['running']) usleep(1000);"""
@@ -65,14 +62,12 @@ def test_polling_for_a_child_process_takes_no_virtual_time(check):
     assert "Under the lock   GET API_URL/rates\n" in report
 
 
-@pytest.mark.repeat
 def test_a_refused_worker_that_crashes_on_a_cold_cache_is_undecided(check):
     fill = "if ($acquire()) { $redis->setex('rates', 600, '[1]'); $release(); }"
     with pytest.raises(AssertionError, match=r"did not get k, and then failed \(TypeError\)"):
         check(fill + "count(json_decode($redis->get('rates')));")
 
 
-@pytest.mark.repeat
 def test_the_option_in_the_report_accepts_the_risk(check):
     code = f"if ($acquire()) {{ {FETCH} $redis->del('k'); }}"
     with pytest.raises(AssertionError, match="--accept plain-release:k") as failure:
@@ -83,7 +78,6 @@ def test_the_option_in_the_report_accepts_the_risk(check):
         assert_holds("php job.php", accept="plain-release:k")
 
 
-@pytest.mark.repeat
 def test_a_python_marker_needs_no_flush(tmp_path, monkeypatch):
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
     (job := tmp_path / "job.py").write_text(

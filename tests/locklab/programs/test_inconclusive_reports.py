@@ -55,7 +55,6 @@ def test_what_follows_from_a_failure_or_a_limit_is_not_listed():
     assert explore(lambda me: me.redis.incr("n"), check=CHECKS, states_max=1).doubts == ()
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(
     ("code", "verdict", "differing"),

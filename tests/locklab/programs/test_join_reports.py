@@ -39,7 +39,6 @@ def test_the_cause_is_not_a_table_that_is_only_joined():
     assert diagnose(trace).explanation.startswith('A read "wallets"')
 
 
-@pytest.mark.repeat
 def test_a_locking_join_gets_a_verdict_once_it_is_split():
     def check(*queries):
         def worker(me):

@@ -14,7 +14,7 @@ from locklab.sql import MYSQL
 from locklab.sql.statement import parse
 from locklab.stores import sqlite
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def shop(lab):

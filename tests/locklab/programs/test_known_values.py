@@ -47,7 +47,6 @@ def test_any_other_value_needs_a_second_run(value, context):
     assert predict(value, **context) is None
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_a_lost_update_with_timestamps_takes_one_run_per_path(php):
     worker = php("""
@@ -60,7 +59,6 @@ def test_a_lost_update_with_timestamps_takes_one_run_per_path(php):
     assert (result.verdict, result.program_runs) == ("violated", 10)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_a_short_sleep_does_not_start_deadline_discovery(php, monkeypatch):
     monkeypatch.setattr(deadline_discovery, "discover_deadlines", lambda *_: pytest.fail("ran"))

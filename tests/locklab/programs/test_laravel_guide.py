@@ -84,14 +84,12 @@ def run_phpunit(shop, locklab_folder):
     )
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize("name", SEARCHES)
 def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_on_path):
     assert_prints_its_report(name, tmp_path)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 def test_the_expired_lease_takes_at_most_forty_runs(tmp_path, current_php_on_path):
     script = command_with("voucher-lock.php").rstrip() + " --json --first"
@@ -112,7 +110,6 @@ def command_with(text):
     return re.sub(r"(?m)^\$ ", "", block)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 def test_the_fix_passes_for_a_double_click_behind_a_throttle(tmp_path, current_php_on_path):
     script = """
@@ -128,7 +125,6 @@ RESTORE_JOB = "cp ../clone/examples/laravel-app/app/Jobs/PlaceOrder.php app/Jobs
 EDIT_TASK = "sed -i 's/->onOneServer()/%s/' app/Console/Kernel.php"
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize(
     ("command", "bug", "cause"),
@@ -147,7 +143,6 @@ def test_a_passing_search_fails_on_its_bug(command, bug, cause, tmp_path, curren
     assert result.returncode == 1 and cause in words(result.stdout), result.stdout + result.stderr
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize(
     ("option", "report"),
@@ -162,14 +157,12 @@ def test_schedulers_that_start_together(option, report, tmp_path, current_php_on
     assert report in run_search("scheduler", LOCKLAB, tmp_path, instead=script).stdout
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "mariadb", "laravel-framework", "virtual-time")
 def test_the_first_search_works_with_the_systems_laravel(tmp_path):
     """Debian 12 has Laravel 8."""
     assert_prints_its_report("race", tmp_path)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize(
     ("job", "driver", "anomaly"),
@@ -199,7 +192,6 @@ def test_the_ci_step_is_the_search_that_passes(tmp_path):
     assert printed.splitlines() == [*variables, *arguments]
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("phpunit")
 @pytest.mark.parametrize(
     ("exit_code", "message"),
@@ -226,7 +218,6 @@ def test_the_phpunit_test_reports_each_exit_code(exit_code, message, shop, tmp_p
     assert {f"{name}={value}" for name, value in settings}.isdisjoint(inherited)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("phpunit", "current-php", "mariadb", "virtual-time")
 def test_the_phpunit_test_finds_the_race(shop, current_php_on_path):
     """Other tests show that it runs the guide's search, and that this passes after the fix."""
@@ -239,7 +230,6 @@ def test_the_listings_are_from_the_application():
     assert [listing for listing in blocks("php") if words(listing) not in source] == []
 
 
-@pytest.mark.repeat
 @pytest.mark.mariadb_only
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize(

@@ -92,7 +92,6 @@ def test_the_default_connection_is_kept_if_it_speaks_the_protocol(
     assert find_connection(["php", "job.php"], {}, protocol, run_in_sandbox) == Connection()
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_the_setup_and_the_workers_use_that_connection(shop):
     (shop / ".env").write_text("DB_CONNECTION=main\n")
@@ -103,7 +102,6 @@ def test_the_setup_and_the_workers_use_that_connection(shop):
     assert "PASSED" in report and "READ COMMITTED" in report, report
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_request_that_uses_only_another_database_is_undecided(shop):
     (shop / "schema.sql").write_text("CREATE TABLE seats (id SERIAL PRIMARY KEY, seat INT);")
@@ -117,7 +115,6 @@ def test_a_request_that_uses_only_another_database_is_undecided(shop):
     ), report
 
 
-@pytest.mark.repeat
 def test_an_email_of_a_scheduled_command_is_captured_and_no_cache_file_changes(shop):
     define(shop, RACE % SEND, "$schedule->command('work');")
     subprocess.run(["php", "artisan", "--version"], check=True, capture_output=True)
@@ -139,7 +136,6 @@ def test_a_logged_email_counts_once_and_listeners_work_as_usual(shop):
     assert not list(shop.glob("storage/logs/*.log"))
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("send", "expected"),
     [
@@ -155,7 +151,6 @@ def test_an_email_of_a_request_is_captured(send, expected, shop):
     assert report.startswith(expected), report
 
 
-@pytest.mark.repeat
 def test_an_email_of_a_queued_job_is_captured(shop):
     job = f"class Sell {{ function handle() {{ {RACE % SEND} }} }}"
     define(shop, "app('queue')->push(new Sell); app('queue')->push(new Sell);", job)
@@ -163,7 +158,6 @@ def test_an_email_of_a_queued_job_is_captured(shop):
     assert report.startswith(TWICE), report
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_notification_still_writes_its_row(shop):
     (shop / "schema.sql").write_text(
@@ -194,7 +188,6 @@ def test_a_page_renders_without_built_assets(shop):
     assert "/build/app.js" in run_in_sandbox("php artisan work")[-1]
 
 
-@pytest.mark.repeat
 def test_a_setup_can_clear_the_caches_and_then_use_its_smtp_transport(shop):
     define(shop, f"Cache::increment('sold'); {SEND}; Mail::getSymfonyTransport()->stop();")
     setup = "sh -c 'php artisan clear-compiled; php artisan package:discover; php artisan work'"
@@ -212,14 +205,12 @@ def test_a_scheduled_command_that_crashes_is_the_first_doubt(shop):
     )
 
 
-@pytest.mark.repeat
 def test_a_task_that_crashes_before_any_connection_is_named(shop):
     define(shop, "", "$schedule->call(fn () => 1); $schedule->call(fn () => intdiv(1, 0));")
     for options in [], ["--dry-run"]:
         assert "DivisionByZeroError: Division by zero" in explore(SCHEDULER, *options)
 
 
-@pytest.mark.repeat
 def test_a_scheduled_command_may_fail_because_the_work_is_done(shop):
     define(
         shop,

@@ -37,7 +37,6 @@ def php(tmp_path, monkeypatch):
     return create
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "work, is_reduced",
     [
@@ -51,7 +50,6 @@ def test_a_sleepers_pauses_are_reduced_only_if_it_never_reacts_to_the_time(php, 
     assert result.verdict is Verdict.HOLDS and result.pauses_reduced is is_reduced
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("reductions", ["auto", "off"])
 @pytest.mark.parametrize(
     "work",
@@ -66,7 +64,6 @@ def test_a_sleepers_bug_that_needs_another_pause_is_still_found(php, work, reduc
     assert result.counterexample or result.cause.schedule
 
 
-@pytest.mark.repeat
 def test_a_spare_that_is_never_used_changes_no_file_and_no_verdict(php, tmp_path, monkeypatch):
     startup = r"""<?php
     file_put_contents('started-' . getmypid() . '.txt', 'yes');
@@ -128,7 +125,6 @@ def test_the_trees_of_all_start_times_share_a_limit_on_suspended_processes():
     assert [each.terminate.called for each in started] == [True] * 4 + [False] * 6
 
 
-@pytest.mark.repeat
 def test_a_phase_without_its_own_progress_reports_its_program_runs(php, monkeypatch):
     monkeypatch.setattr("locklab.engine.progress.Reporter.is_due", False)
     monkeypatch.setattr("locklab.engine.progress.Reporter.is_overdue", True)

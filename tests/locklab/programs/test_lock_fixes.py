@@ -80,7 +80,7 @@ def test_a_library_that_sets_the_ttl_later_is_not_told_to_pass_one(file):
     assert "Upgrade" in advice and "in one command" in advice and "Pass a TTL" not in advice
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_the_users_own_expire_is_not_blamed_on_the_library():
     def worker(me, timeout=None):
         if (lock := me.redis.lock("lock:digest", timeout)).acquire(blocking=False):

@@ -16,7 +16,6 @@ def blocks(page, language):
     return [text for name, text in blocks_of(f"docs/{page}") if name == language]
 
 
-@pytest.mark.repeat
 def test_the_guide_can_be_followed_from_the_top(typed):  # noqa: F811
     script, locked = blocks("check-a-lock.md", "php")
     failed, passed = blocks("check-a-lock.md", "text")

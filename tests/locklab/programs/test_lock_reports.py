@@ -35,7 +35,6 @@ class Job { function release($seconds) {} }
 needs_libraries = pytest.mark.needs("current-php", "virtual-time")
 
 
-@pytest.mark.repeat
 @needs_libraries
 @pytest.mark.parametrize(
     "code",
@@ -50,7 +49,6 @@ def test_the_libraries_locks_hold(current_php_on_path, php, code):
     assert result.verdict is Verdict.HOLDS and not result.locks[0].needless_waits, result
 
 
-@pytest.mark.repeat
 @needs_libraries
 @pytest.mark.parametrize(
     "schedule",
@@ -64,7 +62,6 @@ def test_symfonys_own_precautions_are_no_mistake(current_php_on_path, php, sched
     assert trace.complete and not (trace.broken or trace.doubt), trace
 
 
-@pytest.mark.repeat
 @needs_libraries
 def test_a_swallowed_timeout_is_named(current_php_on_path, php):
     code = "try { $cache->lock('k', 60)->get() or exit; } catch (RedisException) {} $work();"
@@ -76,7 +73,6 @@ def test_a_swallowed_timeout_is_named(current_php_on_path, php):
 
 
 @pytest.mark.needs("virtual-time")
-@pytest.mark.repeat
 def test_redis_pys_random_backoff_is_not_nondeterminism():
     code = """import os, redis
 client = redis.Redis(os.environ["REDIS_HOST"], int(os.environ["REDIS_PORT"]))
@@ -87,7 +83,6 @@ with client.lock("k", timeout=30, blocking=False):
     assert result.verdict is Verdict.HOLDS, result
 
 
-@pytest.mark.repeat
 @needs_libraries
 def test_work_that_outlasts_the_ttl_never_passes_and_is_named(current_php_on_path, php):
     worker = php(SYMFONY + "$n = $redis->get('n'); sleep(90); $redis->set('n', $n + 1);")
@@ -97,7 +92,6 @@ def test_work_that_outlasts_the_ttl_never_passes_and_is_named(current_php_on_pat
     assert found.anomaly == "expired lease" and "expires without any stall" in found.lock
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_the_command_shows_an_acquisition_that_is_not_atomic(php, tmp_path, capsys, monkeypatch):
     monkeypatch.setattr("locklab.command.explore.LOCK_REVIEW_MIN_S", 200)
@@ -108,7 +102,6 @@ def test_the_command_shows_an_acquisition_that_is_not_atomic(php, tmp_path, caps
     assert second_line.startswith("Mistake in the lock: the acquisition is not atomic")
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_a_path_without_the_release_is_undecided_and_shown_with_its_source(php, tmp_path, capsys):
     php("""$redis->set('k', $name, ['nx', 'ex' => 9]) or exit;

@@ -45,7 +45,6 @@ def test_a_repeated_line_is_doubted_until_its_file_is_ignored(php, tmp_path):
     assert not doubt_of(php(LOG + REMIND, output="ignore"), accept=risk)
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("code", "doubt"),
     [
@@ -64,7 +63,6 @@ def test_attempts_and_cache_misses_are_told_from_actions(php, code, doubt):
     assert doubt in found if doubt else not found
 
 
-@pytest.mark.repeat
 def test_workers_may_divide_a_batch(php):
     assert not doubt_of(php(LOG + BATCH), setup=lambda lab: lab.redis.rpush("items", 1, 2))
 
@@ -120,7 +118,6 @@ def test_work_continues_after_fastcgi_finish_request_but_its_output_is_dropped(p
     assert not doubt_of(post(finish + "echo $redis->incr('a'), $redis->incr('b');"))
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "late",
@@ -135,7 +132,6 @@ def test_a_failure_after_the_response_never_passes(post, late):
     assert "FailedAfterResponse" in doubt_of(post(f"$redis->incr('n'); flush(); {late}"))
 
 
-@pytest.mark.repeat
 def test_a_late_failure_is_not_excused_by_a_busy_lock(post):
     code = """fastcgi_finish_request();
     $redis->set('lock', 1, ['nx', 'ex' => 60]) or throw new Exception('busy');

@@ -51,7 +51,6 @@ BUGS = {
 }
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("name", BUGS)
 def test_it_does_not_pass(php, name):
     result = explore(
@@ -89,7 +88,6 @@ def test_only_a_probe_that_cannot_finish_is_replaced(php, exhaustive_probe, atte
     assert exhaustive_probe.called is not is_replaced
 
 
-@pytest.mark.repeat
 def test_a_queue_worker_replaces_the_probe_and_the_report_says_so(php, exhaustive_probe):
     code = """
         if ($name === 'A') exit(0 * $redis->rPush('jobs', 1));

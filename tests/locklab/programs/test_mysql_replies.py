@@ -22,7 +22,6 @@ def report_on(folder, php, *options):
     return " ".join(report.split())
 
 
-@pytest.mark.repeat
 def test_a_row_lock_without_autocommit_is_inside_a_transaction(tmp_path):
     php = """$db->exec('SET autocommit = 0');
         $n = $db->query('SELECT n FROM t WHERE id = 1 FOR UPDATE')->fetchColumn();

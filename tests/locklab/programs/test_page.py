@@ -59,7 +59,6 @@ def typed(monkeypatch, capsys, tmp_path):
     return run
 
 
-@pytest.mark.repeat
 def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, php):
     lock, worker, repaired, sale = blocks("php")
     find, check_data, dry_run = commands()
@@ -85,7 +84,7 @@ def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, ph
     assert code == 0, fixed.out
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_guides_python_function_passes_only_with_its_second_check():
     [source], results = blocks("python"), []
     buggy = source.replace('        if client.get("rates") is None', "        if True")
@@ -114,7 +113,6 @@ def test_the_readme_example_fails_as_shown_and_its_first_fix_works(
     assert code == 0, fixed.out
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("is_fixed", [False, True])
 def test_the_commands_of_the_ci_example_pass_only_after_the_fix(is_fixed, typed, tmp_path, php):
     workflow = dict(blocks_of("docs/ci.md"))["yaml"]

@@ -67,7 +67,6 @@ TIMED = {
 }
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("program", TIMED)
 def test_coarse_clocks_find_what_exact_clocks_find(php, program):
     worker = php(TIMED[program].replace("WORK", UNSAFE))
@@ -76,7 +75,6 @@ def test_coarse_clocks_find_what_exact_clocks_find(php, program):
     assert coarse.without_pauses.holds and coarse.counterexample.confirmed
 
 
-@pytest.mark.repeat
 def test_coarse_clocks_reach_the_same_outcomes_with_fewer_runs(php, monkeypatch):
     """The search with exact clocks tries every place for the pause."""
     outcomes = set()
@@ -96,7 +94,6 @@ def test_coarse_clocks_reach_the_same_outcomes_with_fewer_runs(php, monkeypatch)
     assert coarse.pauses_reduced and coarse.program_runs < exact.program_runs
 
 
-@pytest.mark.repeat
 def test_an_expired_lease_is_found_without_the_experiments_for_coarse_clocks(php):
     worker = php(TIMED["a lease"].replace("WORK", UNSAFE + '$redis->set("at", time());'))
     first, counted = (check(worker, setup=None, first=first) for first in (True, False))
@@ -107,7 +104,6 @@ def test_an_expired_lease_is_found_without_the_experiments_for_coarse_clocks(php
     assert check(worker, setup=None, pauses=0).verdict == "holds within bounds"
 
 
-@pytest.mark.repeat
 def test_the_stage_with_pauses_does_not_repeat_the_longest_round_without(php, monkeypatch):
     rounds, run = [], ContextBoundedSearch._round
     monkeypatch.setattr(
@@ -117,19 +113,16 @@ def test_the_stage_with_pauses_does_not_repeat_the_longest_round_without(php, mo
     assert rounds.count((2, False)) == 1 and (2, True) not in rounds
 
 
-@pytest.mark.repeat
 def test_a_bug_beside_a_lease_is_reported_without_a_pause(php):
     result = check(php(TIMED["a lease"].replace("WORK", UNSAFE) + UNSAFE), setup=None)
     assert result.verdict == "violated" and "t" not in str(result.counterexample.schedule)
 
 
-@pytest.mark.repeat
 def test_a_stored_time_that_nothing_reads_needs_no_pause(php):
     result = check(php(f'{SAFE} $redis->set("last", time());'), setup=None)
     assert result.verdict == "holds within bounds" and not result.time_passed
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "code",
@@ -171,7 +164,6 @@ def test_times_that_are_compared_get_a_pause(php, code):
     assert again.broken == found.reason
 
 
-@pytest.mark.repeat
 def test_a_deadlock_does_not_make_a_stored_time_matter(php):
     def setup(lab):
         lab.shared.db = mariadb(
@@ -205,14 +197,12 @@ MEASURING = """
     $db->exec("INSERT INTO runs VALUES (" . round((microtime(true) - $start) * UNIT, 1) . ")");"""
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("unit", ["1", "1000"])
 def test_a_stored_duration_that_nothing_reads_is_no_damage(php, unit):
     result = check(php(MEASURING.replace("UNIT", unit), SQL, database="db"), setup_with_a_log)
     assert result.verdict == "holds within bounds"
 
 
-@pytest.mark.repeat
 def test_a_stored_duration_that_is_read_gets_a_pause(php):
     code = f"""{MEASURING.replace("UNIT", "1")}
         if ($db->query("SELECT max(took) FROM runs")->fetchColumn() > 5) {{ {UNSAFE} }}"""
@@ -232,7 +222,6 @@ def test_an_early_deadline_does_not_use_up_the_pause(php):
     assert "t t" in str(result.counterexample.schedule)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("code", "has_lock"),
     [
@@ -265,7 +254,7 @@ def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code
 
 @pytest.mark.parametrize(
     ("key", "may_be_early"),
-    [pytest.param("unrelated", True, marks=pytest.mark.repeat), ("window", False)],
+    [("unrelated", True), ("window", False)],
 )
 def test_late_workers_match_an_early_run_only_on_the_same_path(php, monkeypatch, key, may_be_early):
     idle_times, possible_results = set(), SerialExecutions.possible_results
@@ -282,7 +271,6 @@ def test_late_workers_match_an_early_run_only_on_the_same_path(php, monkeypatch,
     assert idle_times and (0 in idle_times) == may_be_early
 
 
-@pytest.mark.repeat
 def test_a_pass_says_what_to_do_about_a_worker_that_fails_after_a_stall(php):
     code = f'$redis->setex("lease", 10, 1); {SAFE} if (!$redis->get("lease")) exit(1);'
     result = explore(php(code), check=lambda lab: None if lab.redis.get("n") else "no count")
@@ -290,7 +278,6 @@ def test_a_pass_says_what_to_do_about_a_worker_that_fails_after_a_stall(php):
     assert "handles the error. To see whether a stall causes it, use pauses=0." in str(result)
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("code", "pauses", "first_untried"),
     [

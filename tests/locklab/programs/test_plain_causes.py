@@ -163,7 +163,6 @@ def test_a_reader_that_fills_a_cache_must_not_return_half_of_it(has_other_work):
     assert (bool(trace.broken), bool(trace.doubt)) == (not has_other_work, has_other_work)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "index, condition, expected",

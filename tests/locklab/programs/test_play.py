@@ -86,7 +86,6 @@ def sell(me):
     me.redis.incr("sold")
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 def test_a_win_of_sell_php_replays_as_the_same_failure(typed):  # noqa: F811
     shutil.copy(ROOT / "examples/php/sell.php", ".")
@@ -187,7 +186,6 @@ INSERT INTO item VALUES (1, 'Mug', 1, 5, 0), (2, 'Cup', 1, 9, 0);
 """
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "mariadb")
 def test_a_row_shows_its_stock_and_a_blocked_update_can_win(typed):  # noqa: F811
     Path("reserve.php").write_text(RESERVE, "utf-8")
@@ -223,8 +221,7 @@ def retry(me):
         me.redis.incr("n")
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("worker", "options", "reason", "exit_code"),
     [
@@ -243,7 +240,6 @@ def test_without_a_page_it_says_why_and_keeps_the_exit_code(
     assert not Path("play.html").exists()  # It would pass for the page of this run.
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 def test_a_late_start_gives_no_page(typed, php):  # noqa: F811
     php('$now = time(); $redis->set("lock", 1, ["px" => 5000]); $redis->set("seen", $now);')

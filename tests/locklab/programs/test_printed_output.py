@@ -87,7 +87,7 @@ def test_a_key_that_is_stored_again_with_another_response_is_not_a_cache(php):
 @pytest.mark.parametrize(
     ("printed", "workers"),
     [
-        pytest.param("$redis->incr('n')", (), marks=pytest.mark.repeat),
+        ("$redis->incr('n')", ()),
         ("$redis->incr('n') < $redis->get('n') ? 'overtaken' : 'latest'", ("A", "B")),
     ],
     ids=["as-in-a-serial-run", "different"],
@@ -98,7 +98,6 @@ def test_a_passing_report_mentions_output_that_differs(php, printed, workers):
     assert ('use output="compare"' in str(result)) == bool(workers)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 def test_a_usual_line_with_another_number_is_undecided_unless_output_is_ignored(php):
     code = "echo $redis->incr('n'), ' of ', $redis->get('n');"

@@ -81,7 +81,6 @@ LOCKED = "if ($redis->set('lock', 1, ['nx', 'ex' => 5])) { %s $redis->del('lock'
 RETRIED = f"{send()} try {{ $redis->set('sent', 1); }} catch (RedisException) {{ {send()} }}"
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("code", "options", "verdict"),
     [
@@ -98,7 +97,6 @@ def test_other_repeated_emails_are_no_violation(php, code, options, verdict):
     assert check(php(code), **options).verdict == verdict
 
 
-@pytest.mark.repeat
 def test_the_doubt_about_exports_names_the_patterns_that_remove_it(php):
     code = """file_put_contents('next', 1); rename('next', 'report.csv');
     file_put_contents('sum-' . date('Y-m-d') . '.csv', 1);"""

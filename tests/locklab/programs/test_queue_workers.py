@@ -16,7 +16,6 @@ while (true) {
 }"""
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("php", "virtual-time")
 @pytest.mark.parametrize(
     ("job", "verdict"),

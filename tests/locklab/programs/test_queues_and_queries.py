@@ -15,7 +15,7 @@ from locklab.engine.replay import executing
 from locklab.engine.serial_repeat import _with_wrong_data
 from locklab.stores import sqlite
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 TWICE = _returns_no_rows("SELECT n FROM letters GROUP BY n HAVING COUNT(*) > 1")
 

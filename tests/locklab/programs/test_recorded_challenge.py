@@ -22,7 +22,6 @@ def test_the_page_names_the_lock_as_the_code_does():
     assert [text for text in strings if "shop_cache" in text] == []
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mysql", "virtual-time")
 def test_the_checker_records_the_same_page(tmp_path):
     texts = record_challenge.record(tmp_path), challenge.RECORDING.read_text("utf-8")

@@ -16,7 +16,7 @@ from locklab.stores import mariadb
 from locklab.web.responses.response import Response
 from tests.locklab.engine.invariants.locks.workers import acquire, release, wait
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def mistake_of(take, free=lambda me: None):
@@ -112,7 +112,6 @@ def test_the_commit_that_a_read_missed_is_named_and_never_folded(clear, fill, op
     assert essential_steps(trace, operations(trace), [], {2, 5}) == {7}
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "before, is_outside", [([], True), (["BEGIN"], False), (["BEGIN", "COMMIT"], True)]

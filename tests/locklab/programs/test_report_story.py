@@ -21,7 +21,7 @@ from tests.locklab.engine.invariants.locks.test_correct_lock import (
     report,
 )
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def reviewed(worker):
@@ -66,7 +66,6 @@ def test_a_failure_keeps_its_warnings():
     assert "Shared files and connections cannot be detected" in text and '"typo"' in text
 
 
-@pytest.mark.repeat(portable=True)
 def test_a_separately_found_mistake_comes_first_if_it_is_the_cause():
     summary = reviewed(BROKEN["not atomic"]).report.failure.summary
     assert "not atomic" in summary[0] and "SET key token NX" in summary[-1]
@@ -78,7 +77,6 @@ def test_damage_also_fails_the_question_about_its_cause():
     assert "FAILED No work repeated" in text and "FAILED Same data" in text
 
 
-@pytest.mark.repeat(portable=True)
 def test_a_report_says_that_the_check_loses_requests_for_the_lock():
     assert "Timeout: " in report(explore(BROKEN["timed out"], check=correct_lock))
     tried = "lost requests (except to acquire the lock),"
@@ -130,7 +128,6 @@ def test_an_error_pages_title_is_quoted_once():
     assert Response.of(500, [(b"content-type", b"text/html")], page).extract == "Server Error"
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("stop", [KeyboardInterrupt, OutOfTime])
 @pytest.mark.parametrize("pauses", [0, 1])
 def test_an_unfinished_check_of_a_lock_says_what_remains(monkeypatch, stop, pauses):
@@ -150,7 +147,6 @@ def test_an_unfinished_check_of_a_lock_says_what_remains(monkeypatch, stop, paus
     assert ("Quicker check: pauses=0" in text) == bool(pauses)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_a_search_that_gives_up_before_the_release_suggests_checking_the_lock(php):
     code = "$redis->setex('k', 9, time()); foreach (range(1, 5) as $_) $redis->incr('n');"
@@ -158,7 +154,6 @@ def test_a_search_that_gives_up_before_the_release_suggests_checking_the_lock(ph
     assert result.verdict == "gave up" and "k as a lock, check=correct_lock" in report(result)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_a_queues_reserved_jobs_are_not_offered_as_a_lock(php):
     code = "$redis->zAdd('reserved', time() + 90, 'job'); $redis->zRem('reserved', 'job');"

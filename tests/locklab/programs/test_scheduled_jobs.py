@@ -6,7 +6,6 @@ import sys
 import pytest
 
 from tests.locklab.programs.test_page import blocks_of, starts_as_shown, typed  # noqa: F401
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("php", "virtual-time")
 
@@ -70,10 +69,10 @@ def report(typed, tmp_path):  # noqa: F811
     return check
 
 
-@pytest.mark.parametrize("language", ["php", pytest.param("python", marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("language", ["php", "python"])
 @pytest.mark.parametrize(
     "name",
-    [pytest.param(n, marks=repeat_unless(n == "released-lock")) for n in DESIGNS],
+    DESIGNS,
 )
 def test_a_design_gets_its_verdict_cause_and_fix(name, language, report):
     php, python, expected = DESIGNS[name]
@@ -81,7 +80,6 @@ def test_a_design_gets_its_verdict_cause_and_fix(name, language, report):
     assert starts_as_shown(text, " ".join(expected.split())), text
 
 
-@pytest.mark.repeat
 def test_a_request_needs_the_marker_only_if_it_differs_between_the_servers(report, tmp_path):
     (tmp_path / "reply.json").write_text("{}")
     stub = "--http", "API_URL=reply.json"
@@ -92,7 +90,6 @@ def test_a_request_needs_the_marker_only_if_it_differs_between_the_servers(repor
     assert advised.startswith("FAILED: B repeated"), advised
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("is_released", [False, True])
 def test_correct_lock_advises_removing_the_time_only_from_a_released_key(is_released, report):
     release = "$redis->del($key);" * is_released
@@ -104,7 +101,7 @@ def test_correct_lock_advises_removing_the_time_only_from_a_released_key(is_rele
     assert (late_start in text) is not is_released, text
 
 
-@pytest.mark.parametrize("needs_overlap", [False, pytest.param(True, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("needs_overlap", [False, True])
 def test_a_repeat_that_needs_no_overlap_is_shown_without_one(needs_overlap, report):
     key = "done" if needs_overlap else "other"
     job = f"if (!$redis->get('done')) {{ send(); $redis->set('{key}', 1); }}"

@@ -272,7 +272,6 @@ def test_no_output_shows_a_secret_and_the_saved_test_runs(run, monkeypatch):
     assert subprocess.run(["sh", "report.sh"], capture_output=True).returncode == 1
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 def test_a_suggested_option_works_although_its_key_is_masked(run, monkeypatch):
     monkeypatch.setenv("SMS_TOKEN", KEY)

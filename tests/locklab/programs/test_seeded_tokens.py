@@ -17,7 +17,6 @@ pytestmark = pytest.mark.needs("php", "virtual-time")
 START_SESSION = "random_bytes(16); $redis->get('session:' . sha1($name));"
 
 
-@pytest.mark.repeat
 def test_a_race_between_two_sessions_takes_eleven_runs(typed):  # noqa: F811
     Path("redeem.php").write_text(f"""{PRELUDE}
         file_put_contents('starts.log', $name, FILE_APPEND);
@@ -52,7 +51,6 @@ def test_nondeterminism_after_the_last_random_looking_value_is_reported(php, tmp
         explore(worker, check=serializable, workers="A", pauses=0)
 
 
-@pytest.mark.repeat
 def test_reseeded_workers_share_their_runs_until_the_search_ends(php):
     worker = php("$redis->set('token', bin2hex(random_bytes(8)));")
 

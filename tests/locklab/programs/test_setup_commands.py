@@ -13,7 +13,7 @@ from locklab.programs.isolation import seccomp
 from locklab.programs.setup_commands import SetupCommands
 from locklab.stores import mariadb, postgres
 
-pytestmark = [pytest.mark.needs("php"), pytest.mark.slow, pytest.mark.sample(1)]
+pytestmark = [pytest.mark.needs("php"), pytest.mark.slow]
 needs_seccomp = pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp")
 
 REDIS = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS_PORT'));"
@@ -98,7 +98,6 @@ def test_failed_setup_shows_its_output(tmp_path):
     assert "no such seeder" in result["error"]
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_work_that_the_setup_schedules_for_later_is_reported(tmp_path):
     worker = "$r->incr('runs'); if ($r->get('due') < time()) $r->set('n', $r->get('n') + 1);"
@@ -106,14 +105,12 @@ def test_work_that_the_setup_schedules_for_later_is_reported(tmp_path):
     assert "not due" in result["warning"], result
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_malformed_batch_is_reported_as_an_error_of_the_setup(tmp_path):
     result = explore(tmp_path, DATABASE + "$db->exec('DO 1; DO `a');", "", "--dialect", "mariadb")
     assert "php setup.php, cannot continue. Its SQL is malformed at line 1" in result["error"]
 
 
-@pytest.mark.repeat
 @needs_seccomp
 def test_setup_changes_only_its_own_sqlite_databases(tmp_path):
     file = tmp_path / "real"
@@ -127,7 +124,6 @@ def test_setup_changes_only_its_own_sqlite_databases(tmp_path):
         assert file.read_bytes() == before
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_collation_that_workers_would_not_get_is_rejected(tmp_path):
     sql = "ALTER DATABASE COLLATE utf8mb4_bin; CREATE DATABASE shop COLLATE utf8mb4_bin"
@@ -135,7 +131,6 @@ def test_collation_that_workers_would_not_get_is_rejected(tmp_path):
     assert 'shop COLLATE utf8mb4_bin" would not set' in result["error"]
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("postgresql")
 def test_missing_extension_is_skipped_but_a_default_isolation_level_is_rejected(tmp_path):
     setup = """$db->exec('BEGIN; CREATE EXTENSION "uuid-ossp";

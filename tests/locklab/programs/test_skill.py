@@ -151,7 +151,6 @@ def test_the_decide_command_prints_code(capsys):
     assert "public function takeStock(" in capsys.readouterr().out
 
 
-@pytest.mark.repeat
 @needs_laravel
 @pytest.mark.needs("phpunit")
 def test_the_laravel_test_fails_before_the_fix(shop):
@@ -159,7 +158,6 @@ def test_the_laravel_test_fails_before_the_fix(shop):
     assert "FAILED: " in report and CONTROLLER in report
 
 
-@pytest.mark.repeat
 @needs_laravel
 @pytest.mark.needs("phpunit")
 def test_the_laravel_test_passes_after_the_fix(shop):
@@ -167,7 +165,6 @@ def test_the_laravel_test_passes_after_the_fix(shop):
     assert "OK (1 test" in run("phpunit tests/RaceTest.php", shop, 0)
 
 
-@pytest.mark.repeat
 @needs_laravel
 def test_the_query_tells_the_bug_from_the_fix(shop):
     assert "vouchers" in run(DRY_RUN, shop, 2)
@@ -176,14 +173,12 @@ def test_the_query_tells_the_bug_from_the_fix(shop):
     run(QUERY, shop, 0)
 
 
-@pytest.mark.repeat
 @needs_laravel
 def test_the_job_oversells(shop):
     (shop / "tests/race.sh").write_text(LARAVEL.partition("locklab")[0] + JOB, "utf-8")
     assert "app/Jobs/PlaceOrder.php" in run(SEARCH, shop, 1)
 
 
-@pytest.mark.repeat
 @needs_laravel
 def test_only_correct_lock_finds_the_release_of_another_workers_lock(shop):
     correct_lock, no_pauses = re.findall(r"`(--check [\w-]+|--pauses \d)`", PAGE)
@@ -192,7 +187,6 @@ def test_only_correct_lock_finds_the_release_of_another_workers_lock(shop):
     run(f"{search} {no_pauses}", shop, 0)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("postgresql", "virtual-time")
 def test_the_django_test_fails_until_the_fix(tmp_path):
     run("python -m django startproject shop . && mkdir tests", tmp_path, 0)

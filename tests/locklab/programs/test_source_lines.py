@@ -85,7 +85,6 @@ def test_the_verdict_survives_a_failed_capture(failure, command, code):
     assert lines(failure(command, CONNECT + code + COUNT)) == []
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "mariadb")
 def test_blocked_and_failing_statements_have_lines(failure):
     schema = "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (0, 0), (1, 0)"
@@ -96,7 +95,6 @@ def test_blocked_and_failing_statements_have_lines(failure):
     assert lines({"steps": steps}) == [(5, False), (5, False), (6, False), (6, False)]
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_identical_retries_of_a_failing_command_share_a_run(php):
     attempt = "try { $redis->eval('return redis.error_reply(\"BUSY\")', []); } catch (Exception) {}"
@@ -112,7 +110,6 @@ def test_identical_retries_of_a_failing_command_share_a_run(php):
     assert worker.process_starts - starts == 4
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "code", [SYNC + "main(client)", SYNC + IN_THREAD, ASYNC], ids=["plain", "thread", "asyncio"]
@@ -121,7 +118,7 @@ def test_python_lines(failure, code):
     assert lines(failure(f"'{sys.executable}' job", code)) == [(3, False), (4, False)]
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["env PYTHONPATH=lib {}", """sh -c "PYTHONPATH='lib' {}" """])
 def test_a_command_may_set_pythonpath(failure, command):
     Path("lib").mkdir()

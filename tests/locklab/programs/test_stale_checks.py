@@ -87,7 +87,6 @@ def test_the_headline_names_an_extra_job():
     assert f"contains item ...{job}... at the end" in str(trace.violation)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_locking_the_user_fixes_it_and_keeps_the_rows_that_the_work_copies():
     def setup(lab):

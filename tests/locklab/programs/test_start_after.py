@@ -35,7 +35,6 @@ def program(php):
     return arguments
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("check", [serializable, serializable_outcome], ids=["data", "outcome"])
 def test_an_order_that_may_be_impossible_excuses_nothing(program, check):
     result = explore(**program(RECORDED_TWICE, []), check=check, pauses=0)
@@ -43,7 +42,6 @@ def test_an_order_that_may_be_impossible_excuses_nothing(program, check):
     assert result.cause.retry_with == {"after": "B=A:PAY_URL"}
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("code", "after", "schedules", "violating"),
     [

@@ -20,7 +20,6 @@ def albums(lab):
     )
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("age", "pauses", "warning"),
     [
@@ -43,7 +42,7 @@ def test_a_correct_purge_holds_and_warns_unless_it_was_reached(php, age, pauses,
     "left",
     [
         '$redis->get("expires_at") - time()',
-        pytest.param('$redis->ttl("token")', marks=pytest.mark.repeat),
+        '$redis->ttl("token")',
     ],
 )
 def test_a_race_just_before_an_expiry_is_found_and_can_be_replayed(php, left):
@@ -88,7 +87,6 @@ def lost_update(key):
     return f'$redis->hSet("{key}", "n", $redis->hGet("{key}", "n") + 1);'
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("key", ["repair_jobs", "price_cache"])
 def test_a_name_does_not_hide_a_timed_write(php, key):
     def setup(lab):
@@ -117,7 +115,6 @@ def sessions(lab):
     )
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("pauses", [0, 1])
 def test_a_session_that_expires_later_does_not_prevent_a_pass(php, pauses):
     worker = php(SESSION + SAFE, SQL, database="db")
@@ -126,7 +123,6 @@ def test_a_session_that_expires_later_does_not_prevent_a_pass(php, pauses):
     assert ("a write to sessions" in str(result.blind_spots.warnings)) == (not pauses)
 
 
-@pytest.mark.repeat
 def test_a_session_that_expires_first_does_not_hide_later_work(php):
     code = f"{SESSION} {SAFE} if ($idle > 30 * 86400) {lost_update('repair_jobs')}"
     worker = php(code, SQL, database="db")

@@ -71,8 +71,7 @@ def test_a_worker_that_fails_after_catching_a_duplicate_is_not_told_to_catch_it(
     assert (found.advice, shown.count(FIND)) == (Advice.CHECKLIST, 4)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.needs("postgresql")
 @pytest.mark.parametrize("joins_first", [False, True])
 def test_an_aborted_transaction(joins_first):
@@ -138,7 +137,6 @@ def test_other_rows_and_the_middle_of_a_poll_stay_folded():
     assert found.steps == {3, 4, 7, 8, 9, 10}
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_deadlock_over_a_foreign_key():
     def join(me, locks_first=False):
@@ -154,7 +152,6 @@ def test_a_deadlock_over_a_foreign_key():
     assert passes(join, mariadb, locks_first=True)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_deadlock_over_a_gap_is_not_blamed_on_the_order():
     def create(me):

@@ -28,7 +28,6 @@ def test_overwriting_an_unseen_change_is_undecided_until_it_is_accepted(check):
     assert check(UPDATE, accept="overwrite:settings").verdict == "holds within bounds"
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "code",
     [
@@ -45,13 +44,10 @@ def test_overwriting_an_unseen_change_is_undecided_until_it_is_accepted(check):
             $redis->set('settings', $encrypt());
             $redis->del('lock');""",
             id="own-value",
-            marks=pytest.mark.repeat,
         ),
         pytest.param("$redis->set('settings', $encrypt());", id="never-read"),
         pytest.param(
-            "$redis->get('key'); $redis->set('key', bin2hex(random_bytes(32)));",
-            id="token",
-            marks=pytest.mark.repeat,
+            "$redis->get('key'); $redis->set('key', bin2hex(random_bytes(32)));", id="token"
         ),
     ],
 )
@@ -59,7 +55,6 @@ def test_an_overwrite_that_loses_no_update_passes(check, code):
     assert check(code).verdict == "holds within bounds"
 
 
-@pytest.mark.repeat
 def test_ignored_data_is_not_doubted(check):
     result = check(UPDATE, serializable_outcome.ignoring("settings"))
     assert result.verdict == "holds within bounds"

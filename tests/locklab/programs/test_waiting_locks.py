@@ -52,7 +52,6 @@ def check(tmp_path, monkeypatch, capsys):
     return run
 
 
-@pytest.mark.repeat
 @needs_libraries
 @pytest.mark.parametrize("source", [PHP + SYMFONY, REDIS_PY], ids=["Symfony", "redis-py"])
 def test_a_librarys_unlimited_wait_is_undecided_until_it_is_accepted(check, source):
@@ -61,7 +60,6 @@ def test_a_librarys_unlimited_wait_is_undecided_until_it_is_accepted(check, sour
     assert check(source, "--accept", "long-wait:k").startswith("PASSED")
 
 
-@pytest.mark.repeat
 @needs_libraries
 @pytest.mark.parametrize("code", [LARAVEL_GOES_ON, SYMFONY_GOES_ON], ids=["Laravel", "Symfony"])
 def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, code, capsys):
@@ -71,13 +69,11 @@ def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, code, cap
     assert "FAILED" in capsys.readouterr().out
 
 
-@pytest.mark.repeat
 @needs_libraries
 def test_a_waiter_that_never_sleeps_hides_no_mistake(check):
     assert "DEL released k" in check(PHP + SPINS)
 
 
-@pytest.mark.repeat
 @needs_libraries
 def test_symfony_may_take_over_in_the_last_millisecond_of_a_lease(check):
     code = SYMFONY.replace("$lock->acquire(true);", "while (!$lock->acquire()) sleep(100);")

@@ -12,10 +12,9 @@ from locklab.servers import running
 from tests.requirements import REDIS_8
 
 NOT_HERE = pytest.mark.skip("comparisons with real servers (there is no Redis for Windows)")
-#: `test_cases.py` and `test_versions.py` compare the simulation with Redis in the full tier.
 KINDS = [
-    "valkey",
-    pytest.param("redis", marks=[pytest.mark.needs("redis-server"), pytest.mark.repeat]),
+    pytest.param("valkey", marks=pytest.mark.stack("valkey")),
+    pytest.param("redis", marks=[pytest.mark.needs("redis-server"), pytest.mark.stack("redis")]),
 ]
 
 

@@ -15,16 +15,9 @@ pytestmark = pytest.mark.slow
 
 CASES = {case.name: case for case in faults.every()}
 NAMES = [pytest.param(name, marks=marks_for(case)) for name, case in CASES.items()]
-#: test_live_replay.py compares every kind of step on both servers.
-SERVERS = [
-    pytest.param("valkey", marks=pytest.mark.repeat),
-    pytest.param("redis", marks=pytest.mark.needs("redis-server")),
-]
 
 
-@pytest.mark.sample(4)
 @pytest.mark.parametrize("name", NAMES)
-@pytest.mark.parametrize("server", SERVERS, indirect=True)
 def test_the_counterexample_of_a_case_reproduces_on_a_real_server(server, name):
     case = CASES[name]
     program = {"workers": case.workers, "setup": case.setup, "check": case.check, "partial": True}
@@ -49,7 +42,6 @@ def transfer(me):
     return me.shared.bank.execute("SELECT balance FROM account").value
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("schedule", ["A A A A A B", "A A A! B", "A A A? t B B B B B", "A A A~ B"])
 def test_database_faults_match_the_simulation_during_a_live_replay(server, schedule):
     def left(lab):

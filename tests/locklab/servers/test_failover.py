@@ -70,7 +70,6 @@ def in_two_databases(me):
     me.redis.set("here", me.name, nx=True)
 
 
-@pytest.mark.sample(10)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("worker", "schedule", "options", "broken"),

@@ -34,7 +34,7 @@ def understands(server, name):
 # -- lock implementations --------------------------------------------------------------------------
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in RUNGS if name != NEEDS_REDIS_8_4])
 def test_each_lock_matches_the_simulation_on_every_server(servers, name):
     assert_matches_simulation(servers, name)
@@ -59,7 +59,7 @@ def assert_matches_simulation(servers, name):
             assert replay_trace(server, case.program, simulated) == simulated
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_table_lists_where_each_lock_was_verified(servers):
     table = verified_on(RUNGS, servers)
     assert set(table.unverified) <= {NEEDS_REDIS_8_4}
@@ -188,7 +188,7 @@ WAITS = {
 }
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WAITS)
 def test_blocking_commands_match_the_simulation(server, name):
     case = WAITS[name]

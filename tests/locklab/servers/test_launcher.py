@@ -192,7 +192,6 @@ def test_cleanup_after_the_server_is_killed(kind):
     assert gone(server)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "number"),
@@ -217,7 +216,7 @@ def test_cleanup_after_python_is_stopped(kind, number):
     wait_until(lambda: not alive(int(pid)) and not Path(log).parent.exists())
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_cleanup_if_the_block_is_never_exited():
     """A notebook cell calls `running().__enter__()`, and the kernel later shuts down."""
     code = (
@@ -236,7 +235,7 @@ def test_cleanup_if_the_block_is_never_exited():
     wait_until(lambda: not alive(int(pid)) and not Path(log).parent.exists())
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_cleanup_after_ctrl_c_during_startup(tmp_path):
     """The server process exists but does not respond yet."""
     script = tmp_path / "redis-server"

@@ -15,8 +15,6 @@ from locklab.servers.real_run import process, runner
 from locklab.servers.real_run.runner import run_processes
 from locklab.stores import log_copier, mariadb, postgres, sqlite
 
-pytestmark = pytest.mark.sample(1)
-
 RELEASE = """-- release
 if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call("DEL", KEYS[1]) end
 return 0
@@ -60,7 +58,7 @@ def started(monkeypatch):
     assert None not in [one.returncode for one in processes]
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_both_processes_read_before_either_writes():
     account = run_processes(spend, setup=shop.store_credit, check=shop.credit_adds_up)
     assert lines(account)[2:] == [
@@ -96,7 +94,7 @@ def test_a_fault_gives_the_lock_to_both_workers(fault, sentence):
     ]
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_noeviction_keeps_the_lock():
     account = run_processes(
         sell, "AAeBBBB", setup=last_item, check=shop.never_oversold, maxmemory_policy="noeviction"
@@ -105,7 +103,7 @@ def test_noeviction_keeps_the_lock():
     assert "This run did no damage, but another schedule may." in account
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_wait_notices_that_the_replica_is_cut_off():
     def acquire(me):
         me.redis.set("lock", me.token(), nx=True, ex=60)
@@ -114,7 +112,7 @@ def test_wait_notices_that_the_replica_is_cut_off():
     assert "A WAIT 1 50 -> 0" in lines(run_processes(acquire, "AAf", workers="A"))
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_watch_makes_the_second_transaction_fail():
     def spend_optimistically(me):
         with me.redis.pipeline() as pipe:
@@ -225,7 +223,7 @@ def test_a_notebook_function_runs_with_the_globals_and_classes_that_it_uses():
     assert notebook["calls"] == 0
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_a_function_of_a_module_that_cannot_be_imported_runs_too(monkeypatch):
     module = ModuleType("created_at_run_time")
     monkeypatch.setitem(sys.modules, module.__name__, module)
@@ -236,7 +234,6 @@ def test_a_function_of_a_module_that_cannot_be_imported_runs_too(monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "database",
     [
@@ -272,7 +269,6 @@ def orders(lab):
     )
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_process_gets_insert_ids_but_no_automatic_timestamps(started):
     def order(me):

@@ -101,7 +101,7 @@ def classify(sql, dialect):
     )
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("dialect", TEMPLATES, ids=lambda dialect: dialect.name)
 def test_spelling_does_not_change_classification(dialect):
     rng = random.Random(1)

@@ -106,7 +106,7 @@ def test_outline_skips_constant_rows_but_not_function_calls():
     assert "rand" in statement.functions
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_reading_a_schema_does_not_import_sqlglot():
     code = (
         "import sys; from locklab import explore;"

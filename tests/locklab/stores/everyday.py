@@ -12,7 +12,6 @@ SQLITE = pytest.param("sqlite")
 MARIADB = pytest.param("mariadb", marks=pytest.mark.needs("mariadb"))
 POSTGRES = pytest.param("postgres", marks=pytest.mark.needs("postgresql"))
 PGLITE = pytest.param("pglite", marks=pytest.mark.needs("node", "postgresql"))
-PGLITE_REPEAT = pytest.param("pglite", marks=[*PGLITE.marks, pytest.mark.repeat])
 DECLARATIONS = {"sqlite": sqlite, "mariadb": mariadb, "postgres": postgres, "pglite": postgres}
 ITEMS = (
     "CREATE TABLE item (id INT PRIMARY KEY, name TEXT, s INT, price DECIMAL(20, 2))",
@@ -24,8 +23,8 @@ def on(*databases):
     return pytest.mark.parametrize("database", databases)
 
 
-on_all = on(SQLITE, MARIADB, POSTGRES, PGLITE_REPEAT)
-on_servers = on(MARIADB, POSTGRES, PGLITE_REPEAT)
+on_all = on(SQLITE, MARIADB, POSTGRES, PGLITE)
+on_servers = on(MARIADB, POSTGRES, PGLITE)
 
 
 @contextlib.contextmanager

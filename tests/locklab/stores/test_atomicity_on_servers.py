@@ -21,8 +21,6 @@ from locklab.stores import mariadb, postgres, sqlite
 from tests.locklab.stores.plain import Plain
 from tests.locklab.stores.plain_mariadb import DEADLOCK, PlainMariaDB
 
-pytestmark = pytest.mark.sample(1)
-
 ROUNDS = 40
 SEATS = (
     "CREATE TABLE seat (nr INTEGER PRIMARY KEY, who TEXT)",
@@ -348,7 +346,7 @@ def _rewritten(pair, words):
     return pair._replace(tables=tuple(map(rewritten, pair.tables)), programs=programs)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", PAIRS)
 def test_the_checker_agrees_with_sqlite(name, tmp_path):
     """SQLite allows one writer at a time, so every statement is atomic."""

@@ -12,7 +12,6 @@ from locklab.stores.postgresql import dialect as postgresql
 from tests.locklab.stores.everyday import (
     MARIADB,
     PGLITE,
-    PGLITE_REPEAT,
     POSTGRES,
     SQLITE,
     declaring,
@@ -214,7 +213,7 @@ ON_POSTGRESQL = (
             ("SET NAMES utf8mb4", "remove it"),
         ),
         *refused(POSTGRES, *ON_POSTGRESQL),
-        *refused(PGLITE_REPEAT, *ON_POSTGRESQL),
+        *refused(PGLITE, *ON_POSTGRESQL),
     ],
 )
 def test_a_refusal_says_what_to_write_instead(database, sql, advice):

@@ -93,7 +93,7 @@ def agrees(case):
         seen[f"programs with {kind}"] += 1
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_counts_with_sqlite_agree_with_brute_force():
     seen.clear()
     agrees()

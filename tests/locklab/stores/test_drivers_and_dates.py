@@ -16,7 +16,7 @@ replay(lambda me: me.shared.db.execute("SELECT 1"), "A", workers="A", setup=setu
 """
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.needs("postgresql")
 def test_the_first_use_of_postgresql_emits_no_warning():
     ran = subprocess.run(

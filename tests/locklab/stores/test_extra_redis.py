@@ -47,7 +47,7 @@ def test_two_servers_grant_the_same_lock_independently():
     assert [trace.pending[letter].value for letter in "AB"] == [None, None]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_majority_lock_gives_mutual_exclusion_without_pauses():
     found = explore(majority, check=mutual_exclusion, setup=nodes, pauses=0)
     assert (found.verdict, found.schedules) == ("holds within bounds", 1_966)

@@ -71,7 +71,6 @@ def search(monkeypatch, case, isolation, merge, **options):
     return result.schedules, seen
 
 
-@pytest.mark.sample(4)
 @pytest.mark.parametrize("isolation", ["REPEATABLE READ", "READ COMMITTED"])
 @pytest.mark.parametrize("name", CASES)
 def test_merging_changes_no_result(monkeypatch, name, isolation):
@@ -86,7 +85,6 @@ CONFLICT = (
 )
 
 
-@pytest.mark.sample(1)
 @pytest.mark.mariadb_only
 @pytest.mark.parametrize("case", [CONFLICT, *CASES.values()], ids=["conflict", *CASES])
 def test_merging_changes_no_result_with_snapshot_isolation(monkeypatch, case):

@@ -165,7 +165,6 @@ class Scenario:
         return reply if isinstance(reply, list) else []
 
 
-@pytest.mark.sample(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ANOMALIES)
 def test_a_replay_matches_the_bare_server(name, product, level):
@@ -180,7 +179,6 @@ def test_a_replay_matches_the_bare_server(name, product, level):
     assert seen[-1] == (replies, final)
 
 
-@pytest.mark.sample(6)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["aborted read", "phantom", "lost update", "write skew"])
 def test_the_search_finds_an_anomaly_only_where_the_level_allows_it(name, product, level):

@@ -22,8 +22,7 @@ from tests.locklab.stores.everyday import (
 FIND = "SELECT id FROM item WHERE "
 
 
-@pytest.mark.sample(22)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @on_all
 @pytest.mark.parametrize(
     ("condition", "values"),
@@ -61,8 +60,7 @@ def test_sqlite_keeps_its_own_placeholders(database):
     assert rows(database, "SELECT ?2, ?1, ?1", 1, 2) == [(2, 1, 1)]
 
 
-@pytest.mark.sample(7)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @on_servers
 @pytest.mark.parametrize(
     ("condition", "values", "message"),
@@ -79,8 +77,7 @@ def test_the_number_of_values_must_match(database, condition, values, message):
     assert message in programming_error(database, FIND + condition, *values)
 
 
-@pytest.mark.sample(13)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @on_all
 @pytest.mark.parametrize(
     ("condition", "values", "message"),

@@ -8,7 +8,6 @@ from locklab import LabkitError, explore
 from tests.locklab.stores.everyday import (
     MARIADB,
     PGLITE,
-    PGLITE_REPEAT,
     POSTGRES,
     declaring,
     on,
@@ -155,7 +154,7 @@ def test_a_bad_paste_into_mysql_says_what_to_do(database, tables, advice):
     assert advice in load_error(database, tables)
 
 
-@on(POSTGRES, PGLITE_REPEAT)
+@on(POSTGRES, PGLITE)
 @pytest.mark.parametrize(
     ("tables", "advice"),
     [

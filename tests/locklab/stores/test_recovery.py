@@ -104,12 +104,10 @@ def check_recovery(database, points, after=None):
             exercise(database, store, initial)
 
 
-@pytest.mark.sample(1)
 def test_an_interrupt_between_a_statement_and_its_reply(database):
     check_recovery(database, 5, after="send" if database is postgres else "_write_bytes")
 
 
-@pytest.mark.repeat
 def test_an_interrupt_at_any_call(database):
     check_recovery(database, 60)
 

@@ -95,7 +95,7 @@ def behaves_alike(steps):
     moved.close()
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_a_restored_database_behaves_like_the_original():
     seen.clear()
     behaves_alike()

@@ -18,8 +18,7 @@ def increment(me, condition):
     me.shared.db.execute("INSERT INTO visit VALUES (?)", me.name)
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "database",
     [

@@ -44,7 +44,7 @@ def test_layered_contents_have_all_rows_but_store_only_the_changes():
         assert differences(before, after) == differences(plain_before, plain_after)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "value",
     [

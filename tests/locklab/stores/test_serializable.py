@@ -6,7 +6,6 @@ from locklab import explore, serializable
 from locklab.stores import mariadb, postgres
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize("database", [mariadb, postgres])
 @pytest.mark.parametrize(("begin", "found"), [([], (4, 6)), (["BEGIN"], (40, 50))])
@@ -31,7 +30,6 @@ def test_overwriting_with_an_equal_value_is_a_lost_update(database, begin, found
     assert (explored.violating, explored.schedules) == found
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     ("database", "numbers"),

@@ -16,7 +16,6 @@ wait_for_signal(server.process.pid, server.log)
 """
 
 
-@pytest.mark.sample(1)
 @pytest.mark.server
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="signals as on Unix")

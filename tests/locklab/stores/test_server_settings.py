@@ -92,7 +92,6 @@ def test_only_a_user_of_mariadb_gets_its_snapshot_isolation(current_mariadb, mon
         assert "Lost update" in report(database, withdraw_with_retry)
 
 
-@pytest.mark.repeat
 @on_mariadb
 def test_error_1020_has_a_name_and_a_fix_that_works(current_mariadb):
     database = declare("mariadb", *TABLES)
@@ -102,7 +101,6 @@ def test_error_1020_has_a_name_and_a_fix_that_works(current_mariadb):
     assert text.startswith("PASSED") and "1020" not in text
 
 
-@pytest.mark.repeat
 @on_mariadb
 def test_a_conflict_is_blamed_only_for_its_own_damage(current_mariadb):
     def swallow(me):
@@ -143,7 +141,6 @@ def test_a_conflict_within_one_statement_does_not_pass(current_mariadb, level, s
     assert text.startswith(start) and ("1020" in text) == (start != "PASSED")
 
 
-@pytest.mark.repeat
 @on_postgresql
 @pytest.mark.needs("php")
 def test_the_level_is_inherited_from_postgresql(strict_postgresql):
@@ -155,7 +152,6 @@ def test_the_level_is_inherited_from_postgresql(strict_postgresql):
     assert "Lost update" in report(postgres(*TABLES), withdraw_with_retry)
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("php", "mariadb", "postgresql")
 @pytest.mark.parametrize(
     ("dialect", "setting", "expected"),

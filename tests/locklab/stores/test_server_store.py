@@ -110,7 +110,7 @@ def count(output, served, after, seen):
         seen[code] += f" {code} " in repr((output, served))
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 @pytest.mark.usefixtures("every_statement_runs")
 def test_a_restored_server_behaves_like_the_original():
     seen, rng = Counter(), random.Random(3)
@@ -121,7 +121,7 @@ def test_a_restored_server_behaves_like_the_original():
     assert wanted <= (+seen).keys(), seen
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statement", "limits", "runs"),
     [

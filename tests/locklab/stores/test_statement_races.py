@@ -47,7 +47,6 @@ def explored(tables, level, one, other):
     return explore(workers, check=note, setup=setup, pauses=0), ends
 
 
-@pytest.mark.sample(3)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     ("tables", "level", "one", "other"),
@@ -140,7 +139,6 @@ def test_two_inserts_that_both_read_first_deadlock():
     assert ([1213], [1]) in ends and ([1], [1213]) in ends
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "other",

@@ -60,7 +60,7 @@ def test_the_watchdog_survives_a_signal_to_the_group(tmp_path: Path, name: str) 
 
 
 @posix_only
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_hanging_server_is_killed_before_its_folder_is_removed(tmp_path: Path) -> None:
     with orphaned_afterwards(tmp_path / "witness", signal.SIGQUIT):
         pass

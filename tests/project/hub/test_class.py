@@ -26,7 +26,7 @@ from tests.project.hub.learner import Learner, wait_until
 from tests.project.source import ROOT
 from tests.project.test_images import empty_environment, uv
 
-pytestmark = [pytest.mark.needs("downloads", "mysql", "netns", "node"), pytest.mark.repeat]
+pytestmark = pytest.mark.needs("downloads", "mysql", "netns", "node")
 
 SHIPPED = ROOT / "container/jupyterhub"
 CLASS_SIZE = int(os.environ.get("LOCKLAB_LEARNERS", 2))

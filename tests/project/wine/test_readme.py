@@ -60,5 +60,5 @@ def test_the_second_command_passes_and_says_what_it_left_out(windows, tmp_path):
     output = log.read_text(errors="replace")
     assert status == 0, output
     assert "left out on Windows" in output
-    groups = re.findall(r"\d+ tests  (\w+)", output)
-    assert {"workbook", "graders", "checklist", "engine", "project"} <= {*groups}
+    folders = re.findall(r"\d+ tests  (\S+)", output)
+    assert {"notebooks", "tests/lockcourse/exercises", "tests/project"} <= {*folders}

@@ -12,8 +12,6 @@ from locklab.engine.report import HOLDS
 from locklab.stores import mysql
 from tests.lockcourse.bugs.rounds.workers import Provider, php_worker, python_worker
 
-pytestmark = pytest.mark.sample(1)
-
 
 @dataclass(frozen=True, kw_only=True)
 class Scenario:

@@ -8,10 +8,13 @@ import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES, base_language
 from lockcourse.checklist.code.rendering import render
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario
+from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    in_each_language,
+    requirements,
+    scenario,
+)
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
-from tests.tiers import repeat_unless
 
 LISTINGS = {
     "no_overlap": ("book_room", "rooms (id) VALUES (1), (2)"),
@@ -21,17 +24,14 @@ HOLD = "no_overlap", "hold"
 CANCEL = "UPDATE bookings SET cancelled_at = '2020-01-01'"
 SET_ZONE = "<?php function setZone($zone) { date_default_timezone_set($zone); }"
 each_listing = pytest.mark.parametrize("pattern", LISTINGS)
-
-
-def each_stack(in_ci: str) -> pytest.MarkDecorator:
-    stacks = [(framework, database) for framework in LANGUAGES for database in DATABASES]
-    return pytest.mark.parametrize(
-        "framework, database",
-        [
-            pytest.param(*one, marks=requirements(*one) + repeat_unless(one == (in_ci, "mysql")))
-            for one in stacks
-        ],
-    )
+each_stack = pytest.mark.parametrize(
+    "framework, database",
+    [
+        pytest.param(framework, database, marks=in_each_language(framework, database))
+        for framework in LANGUAGES
+        for database in DATABASES
+    ],
+)
 
 
 class Site:
@@ -72,7 +72,7 @@ def run(
         lab.run()
 
 
-@each_stack("symfony")
+@each_stack
 @pytest.mark.parametrize("pattern, variant", [*((one, "") for one in LISTINGS), HOLD])
 def test_a_token_books_once(pattern: str, variant: str, framework: str, database: str) -> None:
     def story(site: Site) -> None:
@@ -126,7 +126,7 @@ PHP_CONTROLLER = """<?php function formToken($name) {
 }"""
 
 
-@each_stack("laravel")
+@each_stack
 @each_listing
 def test_the_printed_token_survives_an_edit_to_the_room(
     pattern: str, framework: str, database: str
@@ -152,7 +152,7 @@ def test_the_printed_token_survives_an_edit_to_the_room(
     run(pattern, framework, database, story, php=controller % expression)
 
 
-@each_stack("")
+@each_stack
 @each_listing
 def test_a_caller_can_try_each_room_in_turn(pattern: str, framework: str, database: str) -> None:
     def story(site: Site) -> None:
@@ -165,7 +165,6 @@ def test_a_caller_can_try_each_room_in_turn(pattern: str, framework: str, databa
     run(pattern, framework, database, story)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "framework", [pytest.param("laravel", marks=requirements("laravel", "mysql"))]
 )
@@ -189,7 +188,7 @@ def test_a_uuid_key_is_returned_as_stored(pattern: str, framework: str, filled_b
     run(pattern, framework, "mysql", story, php=php % (hook if filled_by == "hook" else ""))
 
 
-@each_stack("laravel")
+@each_stack
 def test_a_hold_lasts_its_time_in_any_zone(framework: str, database: str) -> None:
     def story(site: Site) -> None:
         def move_to(zone: str) -> None:

@@ -7,11 +7,10 @@ import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES, languages
 from tests.lockcourse.checklist.patterns.callbacks.running import on
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
-from tests.tiers import repeat_unless
 
 
 class Checkout:
@@ -90,11 +89,10 @@ def test_charge_guards(framework, database):
         lab.run()
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "framework, database",
     [
-        pytest.param(*one, marks=requirements(*one) + repeat_unless(one == ("laravel", "mariadb")))
+        pytest.param(*one, marks=in_each_language(*one))
         for one in ((language, database) for language in LANGUAGES for database in DATABASES)
     ],
 )

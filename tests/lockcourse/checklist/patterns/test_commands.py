@@ -8,9 +8,9 @@ import re
 
 import pytest
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
-from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
 
 #: Comments do not count, because a warning is never cut to meet a number.
 MAX_LINES = 20
@@ -47,9 +47,8 @@ def untested(commands, source):
             yield statement
 
 
-@pytest.mark.sample(10)
-@pytest.mark.slow(portable=True)
-@pytest.mark.parametrize("pattern", selected_patterns())
+@pytest.mark.slow
+@pytest.mark.parametrize("pattern", code_ids())
 def test_commands_are_those_of_the_tested_code(pattern):
     text = load_text(pattern)
     for database in text.databases or [""]:

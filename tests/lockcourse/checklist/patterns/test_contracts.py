@@ -9,20 +9,17 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.laravel_migration import own_tables
 from tests.lockcourse.checklist.patterns.harness.calls import SerialLab, first_calls
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
-    is_first_of_its_kind,
-    main_stack,
+    in_each_language,
     rendered,
-    requirements,
     scenario,
-    selected_patterns,
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
@@ -36,11 +33,8 @@ ORDINARY_COLUMNS = {
 }
 
 
-def each_case(applies=lambda code, language: True, ci_language=None):
-    """Every case in every language, on MySQL if it uses a database.
-
-    CI runs each variant's first case in one language, by default that of its main stack.
-    """
+def each_case(applies=lambda code, language: True):
+    """Every case in every language, on MySQL if it uses a database."""
     runs = [
         pytest.param(
             pattern,
@@ -48,12 +42,10 @@ def each_case(applies=lambda code, language: True, ci_language=None):
             language,
             database,
             id=f"{pattern}-{case.name}-{language}",
-            marks=requirements(language, database) + repeat_unless(is_first and language == in_ci),
+            marks=in_each_language(language, database),
         )
-        for pattern in selected_patterns()
+        for pattern in code_ids()
         for case in scenario(pattern)["CASES"]
-        for is_first in [is_first_of_its_kind(pattern, case)]
-        for in_ci in [ci_language or main_stack(pattern, case)[0]]
         for language, database in stacks(pattern, case)
         if database in ("mysql", "")
         and applies(rendered(pattern, language, database, case.variant), language)
@@ -128,7 +120,6 @@ def throw():
     raise CodeError("RuntimeError", "The callback failed.")
 
 
-@pytest.mark.sample(10)
 @each_case()
 def test_a_callback_that_returns_a_failure_counts_as_failed(pattern, case, language, database):
     answers = {"release", "delete", *scenario(pattern).get("FALSE_IS_VALID", ())}
@@ -176,7 +167,6 @@ def fill_required_column(worker):
     worker.sql = lambda text: sql(re.sub("^INSERT", "INSERT /*+ SET_VAR(sql_mode='') */", text))
 
 
-@pytest.mark.sample(3)
 @each_case(lambda code, language: own_tables(code.schema))
 def test_on_ordinary_tables(pattern, case, language, database):
     """Only a function that inserts a row may lack a column, and it must fail before any effect."""
@@ -205,8 +195,7 @@ def test_on_ordinary_tables(pattern, case, language, database):
             assert all(after == before for before, after in refusals), refusals
 
 
-@pytest.mark.sample(6)
-@each_case(lambda code, language: code.schema and language == "laravel", ci_language="laravel")
+@each_case(lambda code, language: code.schema and language == "laravel")
 def test_after_an_idle_disconnect(pattern, case, language, database):
     """MySQL closes the connection of a queue worker that has been idle for `wait_timeout`."""
 

@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.lockcourse.checklist.patterns.harness.catalogue import marks, selected_patterns, stacks
+from lockcourse.checklist.code.folders import code_ids
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language, stacks
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
@@ -177,8 +178,8 @@ CHECKS = {
 @pytest.mark.parametrize(
     "pattern, check, language, database",
     [
-        pytest.param(pattern, CHECKS[pattern], *stack, marks=marks(*stack))
-        for pattern in selected_patterns()
+        pytest.param(pattern, CHECKS[pattern], *stack, marks=in_each_language(*stack))
+        for pattern in code_ids()
         if pattern in CHECKS
         for stack in stacks(pattern)
     ],

@@ -7,13 +7,12 @@ import sys
 
 import pytest
 
-from lockcourse.checklist.code.folders import PATTERNS, base_language, languages
+from lockcourse.checklist.code.folders import PATTERNS, base_language, code_ids, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     scenario,
-    selected_patterns,
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.databases import statements
@@ -21,7 +20,7 @@ from tests.requirements import ROOT
 
 #: A longer listing needs an outline. Blank lines, comments and lone brackets do not count.
 MAX_STATEMENT_LINES = 36
-each_pattern = pytest.mark.parametrize("pattern", selected_patterns())
+each_pattern = pytest.mark.parametrize("pattern", code_ids())
 
 
 def renderings(pattern):
@@ -29,8 +28,7 @@ def renderings(pattern):
         yield (*stack, variant), render(pattern, *stack, variant)
 
 
-@pytest.mark.sample(10)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @each_pattern
 def test_folder_is_complete(pattern):
     assert {"python", "php"} <= set(languages(pattern))
@@ -68,10 +66,9 @@ def test_conditions_use_known_facts_and_values(pattern):
             assert set(values) <= known[fact], f"Unknown value of {fact}: {entry.text}"
 
 
-@pytest.mark.repeat
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_rendered_python_has_no_undefined_or_unused_names(tmp_path):
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         for key, code in renderings(pattern):
             if base_language(key[0]) == "python":
                 name = "_".join([*pattern.split("/"), *key])
@@ -80,7 +77,6 @@ def test_rendered_python_has_no_undefined_or_unused_names(tmp_path):
     subprocess.run(command, cwd=tmp_path, check=True)
 
 
-@pytest.mark.sample(10)
 @each_pattern
 @pytest.mark.needs("php")
 def test_stored_php_is_valid(pattern):
@@ -88,7 +84,6 @@ def test_stored_php_is_valid(pattern):
         subprocess.run(["php", "-n", "-l", file], check=True)
 
 
-@pytest.mark.sample(3)
 @each_pattern
 @pytest.mark.needs("php")
 def test_php_qualifies_global_classes(pattern):

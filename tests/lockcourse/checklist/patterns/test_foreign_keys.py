@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from lockcourse.checklist.code.folders import LANGUAGES
+from lockcourse.checklist.code.folders import LANGUAGES, code_ids
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.view.shared_steps import ShownCode, shared_steps, topics
-from tests.lockcourse.checklist.patterns.harness.catalogue import scenario, selected_patterns
+from tests.lockcourse.checklist.patterns.harness.catalogue import scenario
 from tests.lockcourse.checklist.patterns.harness.databases import open_database, query
 from tests.lockcourse.checklist.patterns.harness.foreign_keys import (
     INSERT,
@@ -26,11 +26,11 @@ from tests.lockcourse.checklist.patterns.test_rollbacks import cases, needs
 from tests.lockcourse.checklist.recipes.test_snippet_rollbacks import MODELS, in_an_application
 from tests.lockcourse.checklist.views import result_view
 from tests.requirements import ROOT
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
-IN_CI = (
+#: Listings whose step for foreign keys is in their own text, or depends on the recipe.
+FURTHER_LISTINGS = (
     "conditional_update/claim_row",
     "request_token",
     "skip_locked",
@@ -95,7 +95,7 @@ def runs() -> Iterator[Any]:
     visible = [step for step in topics()["foreign_keys"] if not step.details_only]
     codes = {code for step in visible if "recipe" not in step.when for code in step.when["code"]}
     codes.remove("at_most_once")  # It holds no transaction, so the reader's own one locks first.
-    for pattern in sorted(codes.union(IN_CI).intersection(selected_patterns())):
+    for pattern in sorted(codes.union(FURTHER_LISTINGS).intersection(code_ids())):
         for stack in LANGUAGES:
             if pattern == "conditional_update/claim_row" and stack in ("python", "php"):
                 continue  # These are one UPDATE, which the reader wraps in a transaction.
@@ -103,8 +103,7 @@ def runs() -> Iterator[Any]:
                 continue  # These mark no place for the reader's writes.
             for database in ("mysql", "mariadb"):
                 variants = first_cases(pattern, stack, database)
-                in_ci = pattern in IN_CI and (stack, database) == ("laravel", "mysql")
-                marks = needs(stack, database) + repeat_unless(in_ci)
+                marks = needs(stack, database)
                 for variant in sorted(variants.keys() - SKIPPED_VARIANTS):
                     run = pattern, variants[variant], stack, database
                     name = f"{pattern}-{variant}-{stack}-{database}"
@@ -119,7 +118,6 @@ def check_step(lab: ForeignKeyLab, steps: list[str]) -> None:
     assert lab.value("SELECT SUM(total) FROM parents") == 3
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("pattern, case, stack, database", list(runs()))
 def test_listing(pattern: str, case: Case, stack: str, database: str) -> None:
     facts = {"stack_framework": stack, "stack_database": database}
@@ -135,7 +133,7 @@ def test_listing(pattern: str, case: Case, stack: str, database: str) -> None:
 @pytest.mark.parametrize(
     "stack",
     [
-        pytest.param(stack, marks=needs(stack, "mysql") + repeat_unless(stack == "symfony"))
+        pytest.param(stack, marks=needs(stack, "mysql"))
         for stack in ("laravel", "symfony", "django")
     ],
 )

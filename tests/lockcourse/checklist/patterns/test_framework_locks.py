@@ -102,7 +102,6 @@ def run(tmp_path):
     return run
 
 
-@pytest.mark.sample(1)
 @each_stall
 @pytest.mark.parametrize(
     "options",
@@ -117,14 +116,12 @@ def test_the_setup_protects_laravels_locks(run, failure_event, stall, options):
     assert (report["granted"], report["refused"]) == ([], [])
 
 
-@pytest.mark.sample(1)
 @each_stall
 def test_predis_protects_laravels_locks_on_a_shared_connection(run, stall):
     report = run(stall, PREDIS | SHARED)
     assert (report["granted"], report["refused"]) == ([], [])
 
 
-@pytest.mark.sample(1)
 @each_stall
 @pytest.mark.upstream_bug
 def test_laravel_grants_held_locks_without_the_setup(run, stall):
@@ -133,7 +130,6 @@ def test_laravel_grants_held_locks_without_the_setup(run, stall):
     assert run(stall, config, boot="")["granted"] == LARAVELS_LOCKS
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "stall, options, safeguard",
     [

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.lockcourse.checklist.patterns.harness.catalogue import marks, scenario
+from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.model_checker import model_check
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
@@ -27,12 +27,12 @@ function increment($path, $locked) {
 }""",
 }
 each_language = pytest.mark.parametrize(
-    "language", [pytest.param(name, marks=marks(name, "")) for name in FILE_COUNTER]
+    "language", [pytest.param(name, marks=requirements(name, "")) for name in FILE_COUNTER]
 )
 each_server = pytest.mark.parametrize(
     "database",
     [
-        pytest.param(name, marks=marks("python", name))
+        pytest.param(name, marks=requirements("python", name))
         for name in ("mysql", "mariadb", "postgresql")
     ],
 )

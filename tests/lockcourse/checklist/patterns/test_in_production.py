@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.laravel_migration import own_tables
 from lockcourse.checklist.code.rendering import render
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
-    marks,
+    requirements,
     scenario,
-    selected_patterns,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.network_faults import LostConnectionLab
@@ -46,13 +46,13 @@ def run(lab_type, pattern, steps, language, database, **options):
 @pytest.mark.parametrize(
     "database",
     [
-        pytest.param(name, marks=marks("laravel", name))
+        pytest.param(name, marks=requirements("laravel", name))
         for name in ("mysql", "postgresql", "sqlite")
     ],
 )
 def test_laravel_migrations_create_only_the_new_tables(database):
     def migrate_all(worker):
-        for pattern in selected_patterns():
+        for pattern in code_ids():
             if database not in databases(pattern):
                 continue
             code = render(pattern, "laravel", database)
@@ -82,7 +82,7 @@ def test_laravel_migrations_create_only_the_new_tables(database):
 
 
 def test_laravel_code_uses_the_methods_of_laravels_jobs():
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         for case in scenario(pattern)["CASES"]:
             code = render(pattern, "laravel", databases(pattern)[0], case.variant)
             assert set(re.findall(r"\$job->(\w+)\(", code.source)) <= {"release", "delete"}, pattern

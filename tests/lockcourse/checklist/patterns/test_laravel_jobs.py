@@ -9,9 +9,10 @@ from pathlib import Path
 import pytest
 
 from lockcourse import checklist
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
-from tests.lockcourse.checklist.patterns.harness.catalogue import databases, selected_patterns
+from tests.lockcourse.checklist.patterns.harness.catalogue import databases
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
 from tests.php_stacks import current_php
 
@@ -66,7 +67,6 @@ LOCKED = {
 }
 
 
-@pytest.mark.sample(2)
 @each_server
 @pytest.mark.parametrize("pattern", LOCKED)
 def test_laravel_cannot_commit_after_losing_a_named_lock(run, pattern, database):
@@ -103,7 +103,7 @@ def test_laravel_reads_from_the_primary_only_under_a_named_lock(run):
 
 def test_laravel_code_that_requeues_says_how_to_allow_attempts():
     facts = {"framework": "laravel", "loser": "requeue"}
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         text = load_text(pattern)
         code = render(pattern, "laravel", databases(pattern)[0], text.loser_for(facts).variant)
         if "$job->release(" in code.source:

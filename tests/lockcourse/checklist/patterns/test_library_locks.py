@@ -6,13 +6,13 @@ recipes/test_redis_advice.py shows that they fail on their default clients.
 import pytest
 import redis
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.crowd.run import send_requests
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_first_of_its_kind,
     requirements,
     scenario,
-    selected_patterns,
     stacks,
     uses_library_lock,
 )
@@ -22,12 +22,11 @@ from tests.lockcourse.checklist.patterns.harness.network_faults import (
     RedisTimeoutLab,
 )
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
-from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.needs("redis"), pytest.mark.slow]
 LISTINGS = [
     (pattern, language)
-    for pattern in selected_patterns()
+    for pattern in code_ids()
     for language, database in stacks(pattern)
     if not database and uses_library_lock(pattern, language)
 ]
@@ -61,7 +60,7 @@ class AdvisedClientLab(RedisTimeoutLab):
             case,
             language,
             id=f"{pattern}-{case.name}-{language}",
-            marks=requirements(language, "") + repeat_unless(pattern == "redis_lock/busy_reply"),
+            marks=requirements(language, ""),
         )
         for pattern, language in LISTINGS
         for case in scenario(pattern)["CASES"]
@@ -81,7 +80,6 @@ CALLS = {
 }
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("pattern", ["single_flight", "single_flight/access_token"])
 def test_all_waiters_are_served_after_a_crash_and_a_slow_rebuild(pattern: str) -> None:
     listing, names = render(pattern, "python"), {}

@@ -9,11 +9,10 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
-from tests.tiers import repeat_unless
 
 PATTERN = "deduplicate_then_index"
 SERVERS = ("mysql", "mariadb", "postgresql")
@@ -72,11 +71,9 @@ def children(database: str) -> list[Child]:
     ]
 
 
-def on(languages: tuple[str, ...], databases: tuple[str, ...], in_ci: tuple[str, ...] = ()) -> Any:
+def on(languages: tuple[str, ...], databases: tuple[str, ...]) -> Any:
     stacks = [(language, database) for language in languages for database in databases]
-    runs = [
-        pytest.param(*one, marks=requirements(*one) + repeat_unless(one == in_ci)) for one in stacks
-    ]
+    runs = [pytest.param(*one, marks=in_each_language(*one)) for one in stacks]
     return pytest.mark.parametrize("language, database", runs)
 
 
@@ -106,7 +103,7 @@ def refuses_until_moved(worker: Any, child: Child) -> None:
     sql(f"UPDATE {rows.replace('WHERE', f'SET {child.column} = {child.kept} WHERE')}")
 
 
-@on(LANGUAGES, DATABASES, in_ci=("laravel", "mysql"))
+@on(LANGUAGES, DATABASES)
 def test_the_merge_stops_at_each_table_that_was_left_out(language: str, database: str) -> None:
     def work(worker: Any) -> None:
         sql, tables = worker.lab.sql, children(database)

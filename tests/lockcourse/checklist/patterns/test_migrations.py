@@ -6,13 +6,13 @@ from contextlib import closing
 
 import pytest
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.laravel_migration import own_tables, table_of
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    in_each_language,
     rendered,
-    requirements,
-    selected_patterns,
     stack_parameters,
 )
 from tests.lockcourse.checklist.patterns.harness.databases import open_database, statements
@@ -27,12 +27,9 @@ from tests.lockcourse.checklist.patterns.harness.framework_schema import (
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
-IN_CI = ("partial_unique_index", "gapless_sequence")
-ROLLBACKS_IN_CI = (*IN_CI, "conditional_update/wallet_debit", "state_transition/fan_in")
 #: These record only versions, retry counts or short-lived limits, which a rollback may discard.
 NO_RECORDS = ("fetch_latest", "optimistic_locking", "rate_limiter", "semaphore", "skip_locked")
 NO_RECORDS += ("skip_locked/claim_with_deadline", "versioned_cache_key")
@@ -43,7 +40,7 @@ ATOMIC = {("laravel", "postgresql"), ("django", "postgresql"), ("django", "sqlit
 
 
 def each_migration(languages):
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         text = load_text(pattern)
         for variant in text.variants:
             for language in languages:
@@ -52,8 +49,7 @@ def each_migration(languages):
                     code = rendered(pattern, language, database, variant)
                     changes = f"{schema} {code.migration}"
                     if own_tables(code.schema) and re.search("(?i)alter|unique", changes):
-                        in_ci = pattern in IN_CI and database == "mysql"
-                        marks = requirements(language, database) + repeat_unless(in_ci)
+                        marks = in_each_language(language, database)
                         yield pytest.param(pattern, variant, language, database, marks=marks)
 
 
@@ -155,11 +151,10 @@ def test_other_writers_can_still_insert_and_copy_a_row(pattern, variant, languag
 
 
 def each_laravel_migration():
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         text = load_text(pattern)
         for database in text.databases:
-            in_ci = pattern in ROLLBACKS_IN_CI and database == "mysql"
-            marks = requirements("laravel", database) + repeat_unless(in_ci)
+            marks = in_each_language("laravel", database)
             distinct = {
                 rendered(pattern, "laravel", database, variant).migration: variant
                 for variant in text.variants
@@ -197,7 +192,6 @@ def each_record(db, schema, added):
                 db.sql(f"DELETE FROM {table}")
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("pattern, variant, database", list(each_laravel_migration()))
 def test_a_rollback_restores_the_tables_unless_it_would_lose_data(pattern, variant, database, db):
     code = render(pattern, "laravel", database, variant)
@@ -234,7 +228,6 @@ def test_a_rollback_restores_the_tables_unless_it_would_lose_data(pattern, varia
     assert all(db.sql(f"SELECT 1 FROM {table}") for table in altered)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("language, database", stack_parameters("optimistic_locking"))
 def test_the_advised_counter_and_an_editor_do_not_disturb_each_other(language, database):
     steps = " ".join(step.text for step in load_text("optimistic_locking").steps)

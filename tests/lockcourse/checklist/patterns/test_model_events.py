@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from lockcourse.checklist.code.folders import languages
+from lockcourse.checklist.code.folders import code_ids, languages
 from lockcourse.checklist.code.laravel_migration import own_tables
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import Conditional, load_text
@@ -14,11 +14,9 @@ from lockcourse.checklist.view.result import pattern_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     requirements,
     scenario,
-    selected_patterns,
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
@@ -84,7 +82,7 @@ def silently_written_tables(pattern, case, language):
 
 
 def each_listing():
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         text = load_text(pattern)
         for variant in text.variants:
             for language in sorted({"laravel", "django"}.intersection(languages(pattern))):
@@ -96,12 +94,10 @@ def each_listing():
                 ]
                 if cases and own_tables(render(pattern, language, DATABASE, variant).schema):
                     name = "-".join(filter(None, [pattern, variant, language]))
-                    in_ci = (pattern, variant) in KEEP_THEIR_EVENTS
-                    marks = requirements(language, DATABASE) + repeat_unless(in_ci)
+                    marks = requirements(language, DATABASE)
                     yield pytest.param(pattern, variant, cases, language, id=name, marks=marks)
 
 
-@pytest.mark.sample(4)
 @pytest.mark.parametrize("pattern, variant, cases, language", list(each_listing()))
 def test_skipped_events_are_declared(pattern, variant, cases, language):
     silent = {table for case in cases for table in silently_written_tables(pattern, case, language)}

@@ -6,13 +6,13 @@ import subprocess
 import pytest
 import redis
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import INCLUDES
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     ADAPTED,
     rendered,
     scenario,
-    selected_patterns,
     stacks,
     uses_library_lock,
 )
@@ -22,17 +22,14 @@ from tests.lockcourse.checklist.patterns.harness.network_faults import (
     RedisTimeoutLab,
 )
 from tests.lockcourse.checklist.patterns.harness.php_runtime import Misuse
-from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.needs("current-php", "redis", "mysql"), pytest.mark.slow]
 USES_REDIS = re.compile(r"\bredis\.\w+\(|Redis \$redis|Cache::|onOneServer")
-#: The patterns whose safeguards the last tests remove.
-IN_CI = {"redis_lock", "redis_script", "redis_time_slot", "conditional_update", "rate_limiter"}
 
 
 def first_cases():
     """Yield each pattern's first case for each variant and language, on MySQL if it needs SQL."""
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         seen = set()
         for case in scenario(pattern)["CASES"]:
             for language, database in stacks(pattern, case):
@@ -43,8 +40,7 @@ def first_cases():
                 ):
                     seen.add((case.variant, language))
                     name = f"{pattern}-{case.name}-{language}"
-                    marks = repeat_unless(pattern in IN_CI)
-                    yield pytest.param(pattern, case, language, database, id=name, marks=marks)
+                    yield pytest.param(pattern, case, language, database, id=name)
 
 
 def uses_redis(pattern, case, language, database):
@@ -65,7 +61,6 @@ SQL_RUNS = [
 each_run = "pattern, case, language, database"
 
 
-@pytest.mark.sample(6)
 @pytest.mark.parametrize(each_run, REDIS_RUNS)
 def test_late_redis_reply(pattern, case, language, database):
     with RedisTimeoutLab(pattern, case, language, database) as lab:
@@ -73,7 +68,6 @@ def test_late_redis_reply(pattern, case, language, database):
         assert lab.sweep("redis", "delay", count=2 if language == "laravel" else 1)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(each_run, [run for run in REDIS_RUNS if run.values[2] == "php"])
 def test_late_redis_reply_on_the_systems_phpredis(pattern, case, language, database):
@@ -113,7 +107,6 @@ def test_late_reply_to_auth_on_the_systems_phpredis(late_replies):
         assert set(subprocess.check_output(command, text=True).split()) == {"error", "busy"}
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(each_run, SQL_RUNS)
 def test_lost_mysql_connection(pattern, case, language, database):
     with LostConnectionLab(pattern, case, language, database) as lab:

@@ -12,7 +12,6 @@ from lockcourse.checklist.view.shared_steps import topics
 from tests.lockcourse.checklist.patterns.harness import catalogue
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
-from tests.tiers import repeat_unless
 
 PAYOUT = "idempotency_key/payout"
 #: The comments at which the reader writes, by what the test records there.
@@ -187,16 +186,15 @@ USES = [
 ]
 
 
-def on_each_stack(uses, is_in_ci):
+def on_each_stack(uses):
     parameters = [
         pytest.param(
             use,
             *stack,
             id="-".join([use.pattern, use.variant or use.records[-1], *stack]),
-            marks=catalogue.requirements(*stack) + repeat_unless(is_in_ci(use, stack[0])),
+            marks=catalogue.in_each_language(*stack),
         )
         for use in uses
-        if use.pattern in catalogue.selected_patterns()
         for stack in catalogue.stacks(use.pattern)
         if catalogue.is_usual(*stack)
     ]
@@ -228,7 +226,7 @@ def test_every_listing_with_the_step_is_tested():
     assert listings == {use.pattern for use in USES}
 
 
-@on_each_stack(USES, lambda use, language: language == "laravel" and use in USES[:3])
+@on_each_stack(USES)
 def test_a_repeat_and_the_scheduler_leave_one_record(use, language, database):
     def time_out_then_resume(worker):
         if worker.name == "A":
@@ -244,7 +242,7 @@ def test_a_repeat_and_the_scheduler_leave_one_record(use, language, database):
             lab.run(time_out_then_resume)
 
 
-@on_each_stack(USES[:1], lambda *_: False)
+@on_each_stack(USES[:1])
 def test_a_race_or_a_crash_leaves_one_refund_record(use, language, database):
     with open_lab(use, language, database) as lab:
         lab.check_schedules()

@@ -5,7 +5,7 @@ from uuid import uuid4
 
 import pytest
 
-from tests.lockcourse.checklist.patterns.harness.catalogue import marks, scenario
+from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.test_limits_and_bookings import run
@@ -51,7 +51,7 @@ def test_payment_takes_a_uuid_but_no_fraction():
 
 @pytest.mark.parametrize(
     "language",
-    [pytest.param(one, marks=marks(one, "mysql")) for one in ("laravel", "django")],
+    [pytest.param(one, marks=requirements(one, "mysql")) for one in ("laravel", "django")],
 )
 def test_row_lock_keeps_the_connections_timeout(language):
     def steps(worker):

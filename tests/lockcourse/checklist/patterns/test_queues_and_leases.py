@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.lockcourse.checklist.patterns.harness.catalogue import marks, stack_parameters
+from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, stack_parameters
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
@@ -123,7 +123,8 @@ def test_missed_and_failed_slots_are_caught_up(language, database):
 
 
 @pytest.mark.parametrize(
-    "language", [pytest.param(name, marks=marks(name, "sqlite")) for name in ("python", "php")]
+    "language",
+    [pytest.param(name, marks=requirements(name, "sqlite")) for name in ("python", "php")],
 )
 def test_each_job_has_its_own_period_in_the_local_calendar(language):
     periods = {
@@ -253,7 +254,6 @@ CALLBACKS = {
 }
 
 
-@pytest.mark.sample(17)
 @each_stack("fenced_lease")
 @pytest.mark.parametrize("pattern", CALLBACKS)
 @pytest.mark.parametrize("sender", ["transactional_outbox", "at_most_once"])
@@ -389,7 +389,8 @@ def test_released_asset_is_deleted_only_after_the_grace_period(language, databas
 
 
 @pytest.mark.parametrize(
-    "language", [pytest.param(name, marks=marks(name, "mysql")) for name in ("python", "php")]
+    "language",
+    [pytest.param(name, marks=requirements(name, "mysql")) for name in ("python", "php")],
 )
 @pytest.mark.parametrize("setting", ["read_only", "super_read_only"])
 def test_read_only_server_rejects_an_administrator(language, setting):

@@ -7,12 +7,11 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.lockcourse.checklist.patterns.test_once_only_writes import WRITES
 from tests.lockcourse.checklist.views import result_view
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
@@ -23,9 +22,7 @@ MAIL = "INSERT INTO mails VALUES (1)"
 
 def on(languages: tuple[str, ...], databases: tuple[str, ...]) -> pytest.MarkDecorator:
     stacks = [
-        pytest.param(
-            *stack, marks=requirements(*stack) + repeat_unless(stack == ("laravel", "mysql"))
-        )
+        pytest.param(*stack, marks=in_each_language(*stack))
         for stack in ((language, database) for language in languages for database in databases)
     ]
     return pytest.mark.parametrize("language, database", stacks)
@@ -59,7 +56,6 @@ def cancel(worker: Any) -> None:
     worker.call("fetch_latest", worker.db, "sub_1", lambda _: "cancelled")
 
 
-@pytest.mark.repeat
 @on(LANGUAGES, ("mysql", "mariadb", "postgresql", "sqlite"))
 def test_simultaneous_events_send_one_mail(language: str, database: str) -> None:
     with open_lab(cancel, 1, language, database) as lab:
@@ -103,7 +99,7 @@ def test_a_reformatted_state_is_no_change(
 @pytest.mark.parametrize(
     "locks_owner",
     [
-        pytest.param(True, id="as advised", marks=pytest.mark.repeat),
+        pytest.param(True, id="as advised"),
         pytest.param(False, id="without the lock"),
     ],
 )

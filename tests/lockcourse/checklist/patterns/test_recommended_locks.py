@@ -6,21 +6,18 @@ import tomllib
 
 import pytest
 
-from lockcourse.checklist.code.folders import base_language, languages
+from lockcourse.checklist.code.folders import base_language, code_ids, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     WORKERS,
     lock_calls,
-    selected_patterns,
 )
 from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
 from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
-from tests.tiers import repeat_unless
 
-LOCKS = [name for name in selected_patterns() if "correct-lock" in load_text(name).verify.options]
-IN_CI = {("redis_lock", "skip", "php")}
+LOCKS = [name for name in code_ids() if "correct-lock" in load_text(name).verify.options]
 STORES = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
 STUB = "--http API_URL=reply.json"
 
@@ -68,14 +65,14 @@ def verify_listing(shop, pattern, variant, stack, edit=str):
     return verify(shop, printed.text, printed.command(language), *setup)
 
 
-def marks(stack, in_ci=False):
-    return [needs("django" if base_language(stack) == "python" else None), *repeat_unless(in_ci)]
+def marks(stack):
+    return needs("django" if base_language(stack) == "python" else None)
 
 
 @pytest.mark.parametrize(
     ("pattern", "variant", "stack"),
     [
-        pytest.param(name, variant, stack, marks=marks(stack, (name, variant, stack) in IN_CI))
+        pytest.param(name, variant, stack, marks=marks(stack))
         for name in LOCKS
         for variant in load_text(name).variants
         for stack in languages(name)
@@ -106,7 +103,6 @@ def test_a_snippet_holds(shop, snippet):
     verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
 
 
-@pytest.mark.repeat
 @needs()
 @pytest.mark.parametrize(
     ("lock", "verdict"),
@@ -128,7 +124,6 @@ def test_a_scheduled_task_passes_only_on_one_server(shop, lock, verdict):
     verify(shop, snippet.verify, snippet.command).expect(verdict)
 
 
-@pytest.mark.repeat
 @needs()
 def test_a_task_on_one_server_passes_with_a_lock_inside_it(shop):
     [snippet] = catalogue().recipes["cron_on_every_server"].fixes[0].snippets
@@ -155,7 +150,6 @@ def verify_call(shop, stack, call, *options):
     return explore_with_stub(shop, command, *options)
 
 
-@pytest.mark.repeat
 @needs()
 def test_the_corrected_release_holds_in_laravel(shop):
     body = filled_in("lock_has_no_effect", "php", "// Do your work here.", "$work->build();")
@@ -163,7 +157,6 @@ def test_the_corrected_release_holds_in_laravel(shop):
     verify_call(shop, "laravel", f"{imports} $id = 1; {body}").expect("holds", "API_URL/")
 
 
-@pytest.mark.repeat
 @needs("django")
 def test_the_corrected_release_holds_in_python(shop):
     body = filled_in("lock_has_no_effect", "python", "# Do your work here.", "work.build()")
@@ -171,7 +164,6 @@ def test_the_corrected_release_holds_in_python(shop):
     verify_call(shop, "python", call).expect("holds", "API_URL/")
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_the_lock_around_a_transaction_holds(shop):
     work = "fetch(); $order->quantity++; $order->save();"
@@ -181,7 +173,6 @@ def test_the_lock_around_a_transaction_holds(shop):
     verify_call(shop, "laravel", call, *options).expect("holds", "UPDATE orders")
 
 
-@pytest.mark.repeat
 @needs()
 def test_two_runs_of_a_debounced_job_do_not_overlap(shop):
     comment = "// Load the data here, from the primary database, and do your work."
@@ -194,7 +185,6 @@ def test_two_runs_of_a_debounced_job_do_not_overlap(shop):
     search.expect("holds", "API_URL/")
 
 
-@pytest.mark.repeat
 @needs("mysql")
 @pytest.mark.parametrize("name", ["cache-stampede", "lock-expires"])
 def test_a_pull_requests_lock_holds(tmp_path, name):

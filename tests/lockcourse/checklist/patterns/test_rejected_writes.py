@@ -3,12 +3,12 @@
 import pytest
 
 from lockcourse.checklist.code.rendering import render
-from tests.lockcourse.checklist.patterns.harness.catalogue import marks, scenario
+from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
 pytestmark = pytest.mark.parametrize(
-    "language", [pytest.param(name, marks=marks(name, "")) for name in ("python", "php")]
+    "language", [pytest.param(name, marks=requirements(name, "")) for name in ("python", "php")]
 )
 
 

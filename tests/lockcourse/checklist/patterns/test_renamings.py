@@ -7,25 +7,22 @@ import re
 
 import pytest
 
-from lockcourse.checklist.code.folders import languages
+from lockcourse.checklist.code.folders import code_ids, languages
 from lockcourse.checklist.code.renaming import identifiers, rename, rename_in_prose
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    in_each_language,
     is_adapted,
     is_usual,
-    main_stack,
-    requirements,
     scenario_file,
-    selected_patterns,
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
-from tests.tiers import repeat_unless
 
-SELECTED = selected_patterns()
+SELECTED = code_ids()
 RENAMINGS = {
     "-".join([fix.code, *fix.names.values()]): fix
     for recipe in catalogue().recipes.values()
@@ -46,8 +43,7 @@ def test_only_declared_identifiers_change_in_every_spelling():
     assert rename_in_prose("The product of `products`", names) == "The product of `events`"
 
 
-@pytest.mark.sample(10)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("fix", RENAMINGS.values(), ids=RENAMINGS)
 def test_every_noun_is_used_and_no_two_identifiers_merge(fix):
     text = load_text(fix.code)
@@ -62,7 +58,6 @@ def test_every_noun_is_used_and_no_two_identifiers_merge(fix):
             assert {word for word in renamed if renamed.count(word) > 1} == set(), language
 
 
-@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "fix, language, database",
@@ -71,7 +66,7 @@ def test_every_noun_is_used_and_no_two_identifiers_merge(fix):
             fix,
             *stack,
             id="-".join([name, *stack]),
-            marks=requirements(*stack) + repeat_unless(stack == main_stack(fix.code, None)),
+            marks=in_each_language(*stack),
         )
         for name, fix in RENAMINGS.items()
         for stack in stacks(fix.code)

@@ -6,18 +6,15 @@ from contextlib import suppress
 
 import pytest
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    is_usual,
-    main_stack,
-    requirements,
+    in_each_language,
     scenario,
-    selected_patterns,
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
@@ -31,7 +28,7 @@ LAST_CALL_WITHIN = 48 * HOUR
 ONLY_EXPIRE_ROWS = {"no_overlap", "reservation"}
 
 
-@pytest.mark.parametrize("pattern", selected_patterns())
+@pytest.mark.parametrize("pattern", code_ids())
 def test_every_listing_with_a_recurring_job_describes_its_retries(pattern):
     steps = " ".join(step.text for step in load_text(pattern).steps)
     recurs = re.search(r"(Schedule|Run) `\w+\(\)`|queue:work|worker's loop", steps)
@@ -39,19 +36,14 @@ def test_every_listing_with_a_recurring_job_describes_its_retries(pattern):
 
 
 def each_retry():
-    """CI runs each listing of the main stack's language, and Django's."""
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         for retry in scenario(pattern).get("RETRIES", ()):
             for stack in stacks(pattern, retry):
-                in_ci = stack == main_stack(pattern, retry) or (
-                    stack[0] == "django" and is_usual(*stack)
-                )
-                marks = requirements(*stack) + repeat_unless(in_ci)
+                marks = in_each_language(*stack)
                 name = "-".join(filter(None, [pattern, retry.variant, *stack]))
                 yield pytest.param(pattern, retry, *stack, id=name, marks=marks)
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("pattern, retry, language, database", list(each_retry()))
 def test_failing_work_stops_and_is_kept(pattern, retry, language, database):
     calls, result = [], False

@@ -7,8 +7,7 @@ import pytest
 
 from lockcourse.checklist.code.rendering import render
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    is_usual,
-    requirements,
+    in_each_language,
     scenario,
     stacks,
 )
@@ -16,7 +15,6 @@ from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
 from tests.lockcourse.checklist.patterns.test_limits_and_bookings import run
-from tests.tiers import repeat_unless
 
 PATTERN = "pessimistic_locking"
 #: Each of these loses an update without the lock.
@@ -42,10 +40,7 @@ function controller(\PDO $db, int|array $ids): void
 @pytest.mark.parametrize("variant", ["any_change", "several_rows"])
 @pytest.mark.parametrize(
     "language, database",
-    [
-        pytest.param(*stack, marks=requirements(*stack) + repeat_unless(is_usual(*stack)))
-        for stack in stacks(PATTERN)
-    ],
+    [pytest.param(*stack, marks=in_each_language(*stack)) for stack in stacks(PATTERN)],
 )
 def test_the_readers_change_is_not_lost(language, database, variant):
     function, ids, work = "change_team", 1, WORK[language]

@@ -2,31 +2,57 @@
 
 import pytest
 
-from lockcourse.checklist.code.folders import base_language
-from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.texts import load_text
 from locklab.engine.report import HOLDS
 from tests.lockcourse.checklist.patterns import timelines
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    ci_stacks,
     databases,
+    in_each_language,
+    in_one_language,
     is_adapted,
-    marks,
+    rendered,
     requirements,
     scenario,
-    selected_patterns,
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.model_checker import STORES, model_check
 from tests.lockcourse.checklist.patterns.harness.php_runtime import Misuse
 from tests.lockcourse.checklist.patterns.harness.scenario import CodeError
-from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 from tests.lockcourse.checklist.views import load_timeline
-from tests.tiers import repeat_unless
+
+pytestmark = pytest.mark.slow
 
 
-def each_run(marks_for, applies=lambda pattern, case, language, database: True):
+def mutant_stack(pattern, mutant):
+    return mutant.language, mutant.database or databases(pattern)[-1]
+
+
+def changes_case(pattern, mutant, case):
+    stack = mutant_stack(pattern, mutant)
+    if stack not in stacks(pattern, case):
+        return False
+    code = rendered(pattern, *stack, case.variant)
+    return mutant.old in code.source + code.addition + code.schema + code.migration
+
+
+def sweep_marks(pattern, case, language, database):
+    """`--full` sweeps a case in each language with code of its own, on each database, and wherever
+    one of its mutants is tested. So if a mutant fails below, that mistake fails in CI."""
+    marks = requirements(language, database)
+    is_last_database = database == stacks(pattern, case)[-1][1]
+    if (is_last_database and not is_adapted(pattern, language)) or any(
+        mutant_stack(pattern, mutant) == (language, database)
+        and changes_case(pattern, mutant, case)
+        for mutant in scenario(pattern)["MUTANTS"]
+    ):
+        return marks
+    is_most_readers = (language, database) == ("laravel", "mysql")
+    return [*marks, pytest.mark.stack(language, preferred=is_most_readers)]
+
+
+def each_run(marks, applies=lambda pattern, case, language, database: True):
     """Parametrize a test with every case on every stack."""
     runs = [
         pytest.param(
@@ -34,9 +60,9 @@ def each_run(marks_for, applies=lambda pattern, case, language, database: True):
             case,
             *stack,
             id="-".join(filter(None, [pattern, case.name, *stack])),
-            marks=requirements(*stack) + marks_for(pattern, case, stack),
+            marks=marks(pattern, case, *stack),
         )
-        for pattern in selected_patterns()
+        for pattern in code_ids()
         for case in scenario(pattern)["CASES"]
         for stack in stacks(pattern, case)
         if applies(pattern, case, *stack)
@@ -44,40 +70,27 @@ def each_run(marks_for, applies=lambda pattern, case, language, database: True):
     return pytest.mark.parametrize("pattern, case, language, database", runs)
 
 
-def sweep_marks(pattern, case, stack):
-    is_first_case = case is scenario(pattern)["CASES"][0]
-    return [pytest.mark.repeat(portable=is_first_case and base_language(stack[0]) == "python")]
-
-
 def mutants():
-    """CI runs one mutant of each pattern, which shows that the pattern's scenario can fail."""
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         for index, mutant in enumerate(scenario(pattern)["MUTANTS"]):
-            database = mutant.database or databases(pattern)[-1]
-            marks = [*requirements(mutant.language, database), pytest.mark.slow]
-            marks += repeat_unless(index == 0)
+            marks = requirements(*mutant_stack(pattern, mutant))
             name = f"{pattern}-{mutant.language}-{index}"
-            yield pytest.param(pattern, mutant, database, id=name, marks=marks)
+            yield pytest.param(pattern, mutant, id=name, marks=marks)
 
 
 TIMELINES = [
-    pytest.param(pattern, database, marks=marks("python", database) + repeat_unless(index == 0))
-    for pattern in selected_patterns()
-    for index, database in enumerate(databases(pattern))
+    pytest.param(pattern, database, marks=in_each_language("python", database))
+    for pattern in code_ids()
+    for database in databases(pattern)
 ]
+
+
+def is_first_case(pattern, case, language, database):
+    return case is scenario(pattern)["CASES"][0] and not is_adapted(pattern, language)
 
 
 def suits_model_checker(pattern, case, language, database):
     return case.model_check and language == "python" and database in STORES
-
-
-@each_run(lambda *_: [], lambda pattern, case, *stack: stack in ci_stacks(pattern, case))
-def test_three_schedules(pattern, case, language, database):
-    """The workers run serially, then one is overtaken after two steps, and then they take turns."""
-    with Lab(pattern, case, language, database) as lab:
-        lab.run()
-        lab.run(schedule=Schedule(case.workers, 2))
-        lab.run(schedule=Schedule(case.workers, 1, "alternate"))
 
 
 def check(pattern, case, language, database, thorough):
@@ -96,36 +109,28 @@ def test_no_work_is_lost_or_duplicated(pattern, case, language, database):
     check(pattern, case, language, database, thorough=False)
 
 
-@each_run(
-    lambda *_: [pytest.mark.repeat],
-    lambda pattern, case, language, database: not is_adapted(pattern, language),
-)
+@each_run(lambda pattern, case, *stack: in_one_language(*stack), is_first_case)
 def test_with_two_interruptions(pattern, case, language, database):
     check(pattern, case, language, database, thorough=True)
 
 
-@each_run(sweep_marks, suits_model_checker)
+@each_run(lambda pattern, case, *stack: in_one_language(*stack), suits_model_checker)
 def test_every_schedule(pattern, case, language, database):
     result = model_check(pattern, case, database)
     assert result.verdict == HOLDS, str(result)
 
 
-@pytest.mark.parametrize("pattern, mutant, database", list(mutants()))
-def test_mutant_fails(pattern, mutant, database):
-    cases = []
-    for case in scenario(pattern)["CASES"]:
-        code = render(pattern, mutant.language, database, case.variant)
-        is_offered = (mutant.language, database) in stacks(pattern, case)
-        if is_offered and mutant.old in code.source + code.addition + code.schema + code.migration:
-            cases.append(case)
-    assert cases, f"The rendered code for {database!r} does not contain {mutant.old!r}"
+@pytest.mark.parametrize("pattern, mutant", list(mutants()))
+def test_mutant_fails(pattern, mutant):
+    stack = mutant_stack(pattern, mutant)
+    cases = [case for case in scenario(pattern)["CASES"] if changes_case(pattern, mutant, case)]
+    assert cases, f"The rendered code for {stack} does not contain {mutant.old!r}"
     with pytest.raises((Violation, Misuse)):
         for case in cases:
-            with Lab(pattern, case, mutant.language, database, (mutant.old, mutant.new)) as lab:
+            with Lab(pattern, case, *stack, (mutant.old, mutant.new)) as lab:
                 lab.check_schedules()
 
 
-@pytest.mark.sample(4)
 @pytest.mark.parametrize("pattern, database", TIMELINES)
 def test_naive_code_fails_and_timeline_is_current(pattern, database):
     recorded = timelines.record(pattern, database)

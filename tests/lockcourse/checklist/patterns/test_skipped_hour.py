@@ -11,12 +11,11 @@ from lockcourse.checklist.code.folders import LANGUAGES
 from locklab.stores.mysql import installation
 from locklab.stores.mysql.server import MariaServer, start_private_server
 from tests.lockcourse.checklist.patterns.harness import databases
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.pull_requests import application
 from tests.lockcourse.checklist.pull_requests.test_oauth_refresh import PROVIDER, URLS
-from tests.tiers import repeat_unless
 
 PRODUCTS = {"mysql": installation.MYSQL, "mariadb": installation.MARIADB}
 #: It skips 02:00 to 03:00 on 2027-03-28. Unlike a name, this needs no time zone database.
@@ -40,7 +39,7 @@ def use_server_in_berlin(database: str, monkeypatch: pytest.MonkeyPatch) -> None
 @pytest.mark.parametrize(
     "language, database",
     [
-        pytest.param(language, name, marks=requirements(language, name) + repeat_unless(False))
+        pytest.param(language, name, marks=in_each_language(language, name))
         for language in LANGUAGES
         for name in PRODUCTS
     ],

@@ -50,7 +50,6 @@ def test_failed_transfer_is_rolled_back(language, database):
         lab.run(transfer)
 
 
-@pytest.mark.repeat
 @each_stack("pessimistic_locking", sqlite=False)
 def test_lock_wait_times_out(language, database):
     def join(worker):
@@ -88,7 +87,6 @@ def test_token_belongs_to_one_user_and_payload(language, database):
         lab.run(submit)
 
 
-@pytest.mark.sample(4)
 @pytest.mark.slow
 @each_stack("idempotent_consumer", sqlite=False)
 def test_event_is_not_recorded_after_a_caught_lock_timeout(language, database):

@@ -18,7 +18,6 @@ from tests.notebooks.contents import block
 from tests.notebooks.listings import listing as notes_listing
 from tests.php_stacks import before_symfony_7_3, current_php
 from tests.requirements import php_of
-from tests.reruns import TIMEOUT_S, rerun
 
 pytestmark = [pytest.mark.needs("current-php", "redis-server")]
 MESSENGER = Path(__file__).parent / "harness/messenger.php"
@@ -68,7 +67,6 @@ def test_no_work_starts_on_a_self_made_predis_client_while_redis_is_loading(load
     assert run(loading, "redis_lock", code) == [0, True]
 
 
-@pytest.mark.repeat
 def test_the_dsn_grants_every_lock_on_symfony_6(loading: str, pytestconfig: pytest.Config) -> None:
     code = r"""
         require_once 'Symfony/Component/Cache/autoload.php';
@@ -80,7 +78,6 @@ def test_the_dsn_grants_every_lock_on_symfony_6(loading: str, pytestconfig: pyte
     assert holders == (2 if pytestconfig.getoption("php") == "trixie" else 0)
 
 
-@pytest.mark.repeat
 def test_the_lock_and_a_hand_written_one_exclude_each_other(url: str) -> None:
     """Both run during the deployment that replaces one with the other."""
     code = """
@@ -205,12 +202,3 @@ def test_a_message_that_always_fails_or_loses_its_lock_is_kept(url: str, step: s
         echo json_encode([$task->runs, $result['kept']]);"""
     listing = render(pattern, "symfony", variant="requeue").source
     assert run(url, pattern, worker, listing) == [4, 1]
-
-
-@pytest.mark.repeat
-@pytest.mark.needs("laravel-10")
-@pytest.mark.timeout(TIMEOUT_S)
-def test_these_and_the_sweeps_also_pass_on_debian_13() -> None:
-    """The other databases and the second interruption run on the current Symfony."""
-    others = "debian_13 or postgresql or sqlite or mariadb or two_interruptions or recommended"
-    rerun(str(Path(__file__).parent), "--php=trixie", f"-k=symfony and not ({others})")

@@ -2,11 +2,10 @@
 
 import pytest
 
-from lockcourse.checklist.code.folders import PATTERNS
+from lockcourse.checklist.code.folders import PATTERNS, code_ids
 from lockcourse.checklist.code.rendering import render
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     scenario,
-    selected_patterns,
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
@@ -14,7 +13,7 @@ from tests.lockcourse.checklist.patterns.harness.lab import Lab
 
 def listings():
     """The first case of each variant that sets its isolation level."""
-    for pattern in selected_patterns():
+    for pattern in code_ids():
         file = PATTERNS / pattern / "laravel.php"
         if not file.exists() or "SET TRANSACTION" not in file.read_text("utf-8"):
             continue
@@ -32,7 +31,6 @@ def listings():
 
 
 @pytest.mark.needs("current-php", "redis")
-@pytest.mark.sample(3)
 @pytest.mark.parametrize("pattern, case, database", list(listings()))
 def test_the_isolation_level_is_not_set_on_sqlite(pattern, case, database):
     code = render(pattern, "laravel", database, case.variant)

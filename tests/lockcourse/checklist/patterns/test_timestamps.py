@@ -11,7 +11,6 @@ from lockcourse.checklist.view.strings import strings
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, stacks
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.test_model_events import each_listing
-from tests.tiers import repeat_unless
 
 UPDATE = re.compile(r"update `?(\w+)", re.I)
 MODEL = "(models.Model):\n"
@@ -59,7 +58,7 @@ def updates_without_a_timestamp(pattern, case, language):
 
 def on_mysql(listing):
     pattern, _, _, language = listing.values
-    marks = requirements(language, "mysql") + repeat_unless(pattern in STATUS_CHANGES)
+    marks = requirements(language, "mysql")
     return pytest.param(*listing.values, id=listing.id, marks=marks)
 
 

@@ -9,20 +9,18 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.view.result import pattern_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    is_usual,
-    requirements,
+    in_each_language,
     scenario,
-    selected_patterns,
     stacks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import MAX_STEPS, Schedule
 from tests.php_stacks import current_php
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
@@ -101,13 +99,10 @@ def framework_stacks(pattern, case):
 
 
 def each_case():
-    """CI runs the first case of each listing, on its framework's usual database."""
-    for pattern in sorted(set(selected_patterns()) - NEED_THEIR_OWN_TRANSACTION):
-        seen = set()
+    for pattern in sorted(set(code_ids()) - NEED_THEIR_OWN_TRANSACTION):
         for case in scenario(pattern)["CASES"]:
-            for stack in sorted(framework_stacks(pattern, case), key=lambda s: not is_usual(*s)):
-                marks = requirements(*stack) + repeat_unless(stack[0] not in seen)
-                seen.add(stack[0])
+            for stack in framework_stacks(pattern, case):
+                marks = in_each_language(*stack)
                 name = "-".join([pattern, case.name, *stack])
                 yield pytest.param(pattern, case, *stack, id=name, marks=marks)
 
@@ -115,14 +110,13 @@ def each_case():
 each_refusing_listing = pytest.mark.parametrize(
     "pattern, language, database",
     [
-        pytest.param(pattern, *stack, marks=requirements(*stack) + repeat_unless(in_ci))
-        for pattern, in_ci in [(DEBIT, True), ("atomic_swap", False)]
+        pytest.param(pattern, *stack, marks=in_each_language(*stack))
+        for pattern in (DEBIT, "atomic_swap")
         for stack in [("laravel", "mysql"), ("django", "postgresql")]
     ],
 )
 
 
-@pytest.mark.sample(4)
 @pytest.mark.parametrize("pattern, case, language, database", list(each_case()))
 def test_the_outcome_is_the_same(pattern, case, language, database):
     with InTestTransaction(pattern, case, language, database) as lab:
@@ -143,10 +137,10 @@ def test_only_a_listing_that_cannot_run_there_says_so(framework):
     facts = {"stack_framework": framework, "stack_database": "mysql", "stack_redis": "yes"}
     saying = {
         pattern
-        for pattern in selected_patterns()
+        for pattern in code_ids()
         if ALTERNATIVES[framework] in pattern_view(pattern, facts)["caveat"]
     }
-    assert saying == NEED_THEIR_OWN_TRANSACTION.intersection(selected_patterns())
+    assert saying == NEED_THEIR_OWN_TRANSACTION
 
 
 @pytest.mark.needs("current-php", "redis", "mysql")

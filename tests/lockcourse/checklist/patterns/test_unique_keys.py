@@ -5,7 +5,7 @@ import re
 import pytest
 
 from lockcourse.checklist.shared_texts import shared_text
-from tests.lockcourse.checklist.patterns.harness.catalogue import databases, marks
+from tests.lockcourse.checklist.patterns.harness.catalogue import databases, requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
@@ -13,7 +13,7 @@ pytestmark = pytest.mark.slow
 
 
 def on(*languages):
-    runs = [pytest.param(one, marks=marks(one, "mysql")) for one in languages]
+    runs = [pytest.param(one, marks=requirements(one, "mysql")) for one in languages]
     return pytest.mark.parametrize("language", runs)
 
 
@@ -47,10 +47,12 @@ def test_a_merge_on_a_server_that_requires_primary_keys(language):
     run("deduplicate_then_index", merge, language, ("", ""))
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "database",
-    [pytest.param(one, marks=marks("python", one)) for one in databases("deduplicate_then_index")],
+    [
+        pytest.param(one, marks=requirements("python", one))
+        for one in databases("deduplicate_then_index")
+    ],
 )
 def test_the_advised_generated_column_merges_and_rejects_keys_with_null(database):
     expression, on_postgresql, elsewhere = re.findall("`(.+?)`", shared_text("null_keys"))

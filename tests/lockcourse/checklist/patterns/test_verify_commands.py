@@ -7,19 +7,19 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.command.commands import main
 from locklab.command import explore_options
 from locklab.command.invariants import parse_invariant
-from tests.lockcourse.checklist.patterns.harness.catalogue import databases, selected_patterns
-from tests.tiers import repeat_unless
+from tests.lockcourse.checklist.patterns.harness.catalogue import databases
 
 WORKERS = tomllib.loads(Path(__file__).with_name("verify_workers.toml").read_text("utf-8"))
 #: test_recommended_locks.py runs the commands for Redis locks.
 PATTERNS = [
     pattern
-    for pattern in selected_patterns()
+    for pattern in code_ids()
     if (options := load_text(pattern).verify.options) and "correct-lock" not in options
 ]
 PRELUDE = """
@@ -48,14 +48,11 @@ def runs():
         for database in sorted(set(databases(pattern)) - {"sqlite", "mariadb"}):
             is_primary = database != "postgresql"
             marks = [pytest.mark.needs("php", "virtual-time", *filter(None, [database]))]
-            marks += repeat_unless(is_primary and pattern == "conditional_update")
             yield pytest.param(pattern, database, "call", 0, marks=marks)
             if is_primary and "bug" in WORKERS.get(pattern, {}):
                 yield pytest.param(pattern, database, "bug", 1, marks=marks)
             if "long_call" in WORKERS.get(pattern, {}):
-                yield pytest.param(
-                    pattern, database, "long_call", 0, marks=[*marks, pytest.mark.repeat]
-                )
+                yield pytest.param(pattern, database, "long_call", 0, marks=marks)
 
 
 @pytest.mark.parametrize("pattern", PATTERNS)
@@ -77,7 +74,6 @@ def test_command_gives_the_right_verdict(
     assert explore(pattern, database, worker) == exit_code
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time", "mysql")
 def test_the_coupon_has_a_command_for_its_own_table(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -19,7 +19,7 @@ def test_the_listing_says_so(language):
 
 
 @pytest.mark.needs("postgresql")
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_wait_restarts_for_the_next_holder():
     code, listing = render("pessimistic_locking", "python", "postgresql"), {}
     exec(f"{code.source}\n{code.addition}", listing)

@@ -58,7 +58,6 @@ def broken_rules(text):
         yield "max_retries is what stops a failing task."
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("framework", ["laravel", "django", "python"])
 def test_no_screen_removes_the_limit_on_failures(framework):
     texts = {
@@ -260,20 +259,17 @@ def shop(tmp_path_factory):
 
 @pytest.mark.needs("redis")
 class TestCelery:
-    @pytest.mark.sample(4)
     @pytest.mark.parametrize("style", STYLES)
     @pytest.mark.parametrize("design", DESIGNS)
     def test_a_busy_lock_leads_to_one_run_before_the_rest_of_the_chain(self, shop, design, style):
         assert shop.run(design, style) == ["0", "next"]
 
-    @pytest.mark.sample(4)
     @pytest.mark.parametrize("style", STYLES)
     @pytest.mark.parametrize("design", DESIGNS)
     def test_failing_work_gets_exactly_its_own_retries(self, shop, design, style):
         assert shop.run(design, style, "error") == list("0" if style == "no_retries" else "0123")
         assert shop.redis.lindex("states", -1) == "FAILURE"
 
-    @pytest.mark.sample(1)
     @pytest.mark.parametrize("style", STYLES)
     def test_a_task_that_always_loses_its_lock_stops(self, shop, style):
         assert shop.run("renewed_lock", style, "lost lock") == list("0123")
@@ -289,13 +285,11 @@ class TestCelery:
         shop.wait_until(lambda: shop.redis.get("open") == "0")
         assert shop.redis.lrange("runs", 0, -1) == ["2", "3"]
 
-    @pytest.mark.sample(1)
     @pytest.mark.parametrize("design", DESIGNS)
     def test_a_task_that_calls_itself_finishes_its_own_work(self, shop, design):
         runs = shop.run(design, "no_retries", "calls itself")
         assert runs == ["0", "0", "outer call finished", "next"]
 
-    @pytest.mark.sample(1)
     @pytest.mark.parametrize("design", DESIGNS)
     def test_an_old_task_raises_the_alert_on_each_delivery_and_still_runs(self, shop, design):
         def alerts(age):
@@ -404,7 +398,6 @@ class TestLaravel:
             '["mysql:"]',
         )
 
-    @pytest.mark.sample(1)
     def test_failing_work_backs_off_and_stops(self, run):
         script = r"""
             $work = fn () => throw new \DomainException();
@@ -428,7 +421,6 @@ class TestLaravel:
             drain();"""
         assert run(script) == ["waiting", "done", "empty"]
 
-    @pytest.mark.sample(1)
     def test_a_job_that_kills_its_workers_stops_within_hours(self, run):
         """Running out of memory is no exception, so only the deadline ends this job."""
         script = r"""

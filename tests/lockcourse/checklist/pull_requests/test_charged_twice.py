@@ -23,7 +23,6 @@ def test_every_outcome_is_recorded_and_none_is_charged_again(tmp_path, database)
     Application(tmp_path, "charged-twice").run(CASES, database)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_the_scheduler_can_overtake_a_slow_request(tmp_path):
     application = Application(tmp_path, "charged-twice")

@@ -8,7 +8,6 @@ import pytest
 
 from lockcourse.checklist.pull_requests import pull_requests
 from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
-from tests.tiers import repeat_unless
 
 #: Phrases that show that the check fails through the intended race, and not through another fault.
 RACES = {
@@ -27,8 +26,6 @@ RACES = {
 }
 #: Their reports name no pattern, because the trace fits several or the lock's library has the fix.
 WITHOUT_ADVICE = {"cache-stampede", "double-submit", "lock-expires", "oauth-refresh", "two-editors"}
-#: CI runs the others without a search, in the neighbouring files.
-SEARCHED_IN_CI = {"cache-stampede"}
 
 
 def check(application, name, database):
@@ -47,10 +44,7 @@ def runs(count=None):
         pytest.param(
             name,
             database,
-            marks=[
-                needs(database or own_dialect(change)),
-                *repeat_unless(name in SEARCHED_IN_CI and database in ("mysql", None)),
-            ],
+            marks=needs(database or own_dialect(change)),
         )
         for name, change in pull_requests().items()
         for database in change.databases[:count] or [None]
@@ -71,7 +65,6 @@ def test_the_check_holds_after_the_change(name, database, tmp_path):
     check(Application(tmp_path, name), name, database).expect("holds")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "name", [name for name, change in pull_requests().items() if "/migrations/" in change.diff]
 )
@@ -97,7 +90,6 @@ ROWS = {
 }
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "name, table", [("charged-twice", "payments"), ("double-submit", "submissions")]
 )

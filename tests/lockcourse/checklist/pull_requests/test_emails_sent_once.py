@@ -99,7 +99,6 @@ def send_twice(application, view, request, setup=""):
             application.run(setup + code + SCRIPT, env=env)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("name", PULL_REQUESTS)
 def test_a_repeated_request_sends_one_email(name, tmp_path):
     recipe, file, place, request = PULL_REQUESTS[name]

@@ -14,7 +14,6 @@ from tests.lockcourse.checklist.pull_requests.application import (
     needs,
 )
 from tests.php_stacks import SUITE
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
@@ -46,14 +45,13 @@ BACKPORTS = {
         "[]",
     ),
 }
-IN_CI = {("invoice-numbers", "testing", "mysql")}
 
 
 @pytest.mark.needs("laravel-10")
 @pytest.mark.parametrize(
     ("name", "suite", "database"),
     [
-        pytest.param(name, suite, db, marks=[needs(db), *repeat_unless((name, suite, db) in IN_CI)])
+        pytest.param(name, suite, db, marks=needs(db))
         for name, change in pull_requests().items()
         for suite in ("testing", "trixie")
         for db in change.databases

@@ -1,7 +1,5 @@
 """The oauth-refresh pull request keeps each rotated refresh token, or fails with an exception."""
 
-import pytest
-
 from lockcourse.checklist.pull_requests import pull_requests
 from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
 
@@ -98,7 +96,6 @@ def test_a_dropped_connection_loses_the_token_only_during_the_refresh(database, 
     Application(tmp_path, "oauth-refresh").run(PROVIDER + script, database, URLS)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_a_crash_during_the_refresh_makes_the_next_worker_send_the_spent_token(tmp_path):
     crash = "--faults", "A!", "--replay", "A A A A A A! " + "B " * 8  # A stops before its UPDATE.

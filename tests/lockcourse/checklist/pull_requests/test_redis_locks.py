@@ -139,7 +139,6 @@ def search_dashboard(application, *options):
     return application.explore(*pull_requests()["cache-stampede"].check, *options, database=None)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "check", ["one-effect-per-key", "correct-lock --accept stale-value:*sales-report"]
 )
@@ -150,7 +149,6 @@ def test_one_request_rebuilds_a_stale_report(check, tmp_path):
     search_dashboard(application, *options).expect("holds")
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("setup", [[], ["--setup", "php stale.php"]], ids=["empty", "stale"])
 def test_a_crashed_rebuild_leaves_no_permanent_lock(setup, tmp_path):
     application = Application(tmp_path, "cache-stampede")
@@ -162,7 +160,6 @@ def test_a_crashed_rebuild_leaves_no_permanent_lock(setup, tmp_path):
         search_dashboard(application, *options).expect("violated")
 
 
-@pytest.mark.repeat
 def test_a_stall_beyond_the_ttl_allows_a_second_rebuild(tmp_path):
     search = search_dashboard(Application(tmp_path, "cache-stampede"), "--pauses", "1")
     search.expect("violated", "happened twice", "Expired lease")
@@ -264,7 +261,6 @@ def test_a_failed_release_is_logged_and_keeps_the_jobs_outcome(
     application.run(script, env=env)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 @pytest.mark.parametrize(
     ("store", "lock_options", "refreshes"),

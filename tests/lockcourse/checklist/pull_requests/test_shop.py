@@ -60,7 +60,6 @@ def search(application, name, *options):
     return application.explore(*pull_requests()[name].check, *options)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 @pytest.mark.parametrize(
     "name", ["find-or-create", "last-item", "overlapping-bookings", "invoice-numbers"]
@@ -101,7 +100,6 @@ def test_find_or_create(database, tmp_path):
     run(tmp_path, "find-or-create", database, code)
 
 
-@pytest.mark.repeat
 @on_each()
 @pytest.mark.upstream_bug
 def test_find_or_create_misses_the_winner_in_an_old_snapshot(database, tmp_path):
@@ -143,7 +141,6 @@ def test_last_item(database, tmp_path):
     run(tmp_path, "last-item", database, code)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_an_order_line_inserted_before_the_lock_deadlocks(tmp_path):
     application = Application(tmp_path, "last-item")
@@ -191,7 +188,6 @@ def test_overlapping_bookings(database, tmp_path):
     run(tmp_path, "overlapping-bookings", database, code)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_without_its_guard_a_booking_inside_a_transaction_would_overlap(tmp_path):
     application = Application(tmp_path, "overlapping-bookings")
@@ -200,7 +196,6 @@ def test_without_its_guard_a_booking_inside_a_transaction_would_overlap(tmp_path
     search(application, "overlapping-bookings").expect("violated", "both got 201")
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_bookings_of_different_rooms_do_not_deadlock(tmp_path):
     first, second, *options = pull_requests()["overlapping-bookings"].check
@@ -279,7 +274,6 @@ def test_invoice_numbers_are_deployed_over_old_duplicates(database, tmp_path):
     run(tmp_path, "invoice-numbers", database, code)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_invoice_numbers_are_unique_even_without_their_index(tmp_path):
     application = Application(tmp_path, "invoice-numbers")
@@ -335,14 +329,12 @@ def test_job_before_commit(database, tmp_path):
     run(tmp_path, "job-before-commit", database, code)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_a_crash_after_the_commit_loses_the_job(tmp_path):
     application = Application(tmp_path, "job-before-commit")
     search(application, "job-before-commit", "--faults", "A!").expect("violated", "receipt_sent 0")
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_the_database_queue_commits_the_job_with_its_order(tmp_path):
     application = Application(tmp_path)

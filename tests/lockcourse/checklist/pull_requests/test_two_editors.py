@@ -1,7 +1,5 @@
 """The two-editors pull request: a save needs the current version, and remains an Eloquent save."""
 
-import pytest
-
 from lockcourse.checklist.pull_requests import pull_requests
 from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
 
@@ -51,13 +49,11 @@ def test_only_the_current_version_is_saved(database, tmp_path):
     Application(tmp_path, "two-editors").run(script, database)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_it_holds_with_a_lost_reply(tmp_path):
     Application(tmp_path, "two-editors").explore(*CHECK, "--faults", "A?", "--cut").expect("holds")
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_it_holds_inside_a_transaction_that_has_already_read(tmp_path):
     application = Application(tmp_path, "two-editors")
@@ -65,7 +61,6 @@ def test_it_holds_inside_a_transaction_that_has_already_read(tmp_path):
     application.explore(*CHECK).expect("holds")
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_the_comparison_needs_the_lock(tmp_path):
     application = Application(tmp_path, "two-editors")

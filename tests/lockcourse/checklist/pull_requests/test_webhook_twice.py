@@ -46,13 +46,11 @@ same([204, [3, 150]], [$deliver('evt_b'), $state()]);
 """
 
 
-@pytest.mark.sample(1)
-@on_each(also_in_ci=["mariadb", "postgresql"])
+@on_each(differs_on=["mariadb", "postgresql"])
 def test_only_a_committed_credit_uses_up_an_id(tmp_path, database):
     Application(tmp_path, "webhook-twice").run(CASES, database)
 
 
-@pytest.mark.repeat
 @needs("mysql")
 @pytest.mark.parametrize("faults", [["A!"], ["A?", "--cut"]], ids=["crash", "lost reply"])
 def test_the_other_delivery_credits_the_wallet_once(tmp_path, faults):
@@ -62,7 +60,6 @@ def test_the_other_delivery_credits_the_wallet_once(tmp_path, faults):
     ).expect("holds")
 
 
-@pytest.mark.repeat
 @on_each("mariadb")
 def test_two_events_for_one_wallet_both_succeed(tmp_path: Path, database: str) -> None:
     request, *options = pull_requests()["webhook-twice"].check

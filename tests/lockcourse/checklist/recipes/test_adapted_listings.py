@@ -6,16 +6,15 @@ from typing import Any
 
 import pytest
 
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
-from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("follows_step", [True, False])]
 each_stack = pytest.mark.parametrize(
     "language, database",
     [
-        pytest.param(*stack, marks=requirements(*stack) + repeat_unless("sqlite" in stack))
+        pytest.param(*stack, marks=in_each_language(*stack))
         for stack in [("python", "sqlite"), ("python", "postgresql"), ("php", "mysql")]
     ],
 )

@@ -24,7 +24,6 @@ def snippet(recipe, framework, database):
     return re.sub(r"(//|#) .* here[.,].*", "work();", last.source)
 
 
-@pytest.mark.sample(1)
 @needs("mysql", "postgresql")
 @pytest.mark.parametrize("database", ["mysql", "postgresql"])
 def test_laravel(database, tmp_path):

@@ -21,8 +21,7 @@ def redirects():
                 yield {"recipe": recipe.id, question.fact.id: value}, target
 
 
-@pytest.mark.repeat
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_redirect_shows_the_new_symptom_and_offers_no_way_back():
     for answers, target in redirects():
         assert decide(answers).view["problem"] == catalogue().recipes[target].symptom

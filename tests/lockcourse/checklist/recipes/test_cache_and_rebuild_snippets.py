@@ -162,8 +162,7 @@ def test_django_replaces_all_rows_or_none(app: Any) -> None:
         assert app.Serial.objects.get().name == expected
 
 
-@pytest.mark.sample(1)
-@on_each(also_in_ci=["postgresql"])
+@on_each(differs_on=["postgresql"])
 def test_laravel(database: str, tmp_path: Path) -> None:
     script = r"""
         use App\Models\Product;

@@ -47,7 +47,6 @@ class Provider:
         return "paid"
 
 
-@pytest.mark.sample(2)
 @on_every_listing
 @pytest.mark.parametrize("kind", ["key", "lookup"])
 def test_a_cancelled_renewal_is_neither_charged_nor_forgotten(framework, database, kind):
@@ -178,7 +177,6 @@ echo json_encode($sent ?? []);
 """
 
 
-@pytest.mark.repeat
 @on_each("mysql")
 def test_a_job_without_an_occasion_is_not_taken_for_a_deleted_reminder(tmp_path, database):
     job = render("job_claim/per_recipient", "laravel", database).source
@@ -228,7 +226,6 @@ class Shop:
         return [(order, status) for order, _, status in unresolved]
 
 
-@pytest.mark.sample(2)
 @on_every_listing
 @pytest.mark.parametrize("identity", ["yes", "no"])
 def test_a_checkout_survives_an_outage_and_takes_a_correction(framework, database, identity):

@@ -59,7 +59,6 @@ def order_for_token(worker):
     return worker.call("submit_once", worker.db, 7, "t" * 32, "{}", lambda: insert_order(worker))
 
 
-@pytest.mark.sample(2)
 @on(languages("idempotency_key"), ["mysql", "postgresql"])
 @pytest.mark.parametrize("identity", ["yes", "no"])
 def test_a_checkout_charges_once_although_the_provider_forgets_its_key(

@@ -10,14 +10,13 @@ from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
 each_language = pytest.mark.parametrize(
     "language",
     [
-        pytest.param(one, marks=requirements(one, "mysql") + repeat_unless(one == "laravel"))
+        pytest.param(one, marks=requirements(one, "mysql"))
         for one in ("laravel", "django", "php", "python")
     ],
 )

@@ -9,7 +9,7 @@ import pytest
 import redis
 
 from lockcourse.checklist.model import recommend
-from tests.lockcourse.checklist.patterns.harness.catalogue import databases, marks, scenario
+from tests.lockcourse.checklist.patterns.harness.catalogue import databases, requirements, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, redis_url
 from tests.lockcourse.checklist.views import result_view
 
@@ -89,7 +89,7 @@ def sql_about_progress(answers):
 
 
 @pytest.mark.parametrize(
-    "database", [pytest.param(one, marks=marks("python", one)) for one in databases(UPSERT)]
+    "database", [pytest.param(one, marks=requirements("python", one)) for one in databases(UPSERT)]
 )
 def test_the_advised_sql_keeps_the_greater_value(database):
     stack = {"stack_database": database}

@@ -10,7 +10,7 @@ from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.model.selection import uses_of
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 MODEL = catalogue()
 MAX_QUESTIONS = 4
@@ -59,7 +59,6 @@ def test_every_deciding_fact_is_asked_in_the_recipes_own_terms(recipe):
         assert sum("." in key for key in answers) <= MAX_QUESTIONS, answers
 
 
-@pytest.mark.sample(12)
 @each_recipe
 def test_every_path_ends_in_a_fix_and_every_fix_is_reached(recipe):
     reached = []
@@ -71,7 +70,6 @@ def test_every_path_ends_in_a_fix_and_every_fix_is_reached(recipe):
     assert [fix.summary for fix in recipe.fixes if fix not in reached] == []
 
 
-@pytest.mark.sample(12)
 @each_recipe
 def test_the_preconditions_hold_whatever_an_assumed_fact_turns_out_to_be(recipe):
     assert all(len(set(values)) > 1 for values in recipe.assumes.values()), "Use `states`"

@@ -11,7 +11,6 @@ from tests.lockcourse.checklist.recipes.paths import STACK_FACTS, paths
 from tests.lockcourse.checklist.views import result_view
 
 
-@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_it_has_a_cause_and_no_repeated_step(recipe):
@@ -21,7 +20,7 @@ def test_it_has_a_cause_and_no_repeated_step(recipe):
         assert list(faults(view)) == [], answers
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_the_stack_is_asked_wherever_it_changes_the_advice(recipe):
     for path in paths(recipe):
@@ -69,7 +68,7 @@ def test_of_two_fixes_that_replace_each_other_the_same_one_stays_in_every_order(
         assert replacement(first, views) == "" and "Fix a" in replacement(second, views)
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_a_rule_that_a_fix_replaces_is_not_offered():
     cases = [result_view(path)["case"] for recipe in catalogue().recipes for path in paths(recipe)]
     assert any(case["replaces"] for case in cases)

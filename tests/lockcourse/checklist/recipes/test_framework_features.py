@@ -61,7 +61,7 @@ class TestRateLimiter:
         params=[
             pytest.param("redis", marks=pytest.mark.needs("redis-server")),
             *(
-                pytest.param(name, marks=[pytest.mark.needs(name), pytest.mark.repeat])
+                pytest.param(name, marks=pytest.mark.needs(name))
                 for name in ("mysql", "mariadb", "postgresql")
             ),
         ]
@@ -152,7 +152,6 @@ def test_a_reader_keeps_the_whole_old_file_during_dump_file(tmp_path: Path) -> N
         assert (reader.read(), path.read_text()) == ("old", "new")
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_a_chain_waits_for_the_retry_of_its_failed_job(tmp_path: Path) -> None:
     program = r"""
@@ -179,7 +178,6 @@ def test_a_chain_waits_for_the_retry_of_its_failed_job(tmp_path: Path) -> None:
     Application(tmp_path).run(program.replace("FEATURE", feature))
 
 
-@pytest.mark.repeat
 @needs("mysql")
 def test_a_chain_on_the_database_queue_can_commit_with_its_data(tmp_path: Path) -> None:
     program = r"""

@@ -12,8 +12,6 @@ from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.recipes.snippets import snippet_replacing
 from tests.lockcourse.checklist.views import result_view
 
-pytestmark = pytest.mark.sample(1)
-
 REPLACED = ("partial_update/json_key", "partial_update/changed_columns")
 CASES = f"require '{Path(__file__).with_name('laravel_advice.php')}';"
 
@@ -30,7 +28,7 @@ def advice(recipe, database):
 
 @pytest.mark.slow
 @needs("redis")
-@on_each(also_in_ci=["mariadb", "postgresql"])
+@on_each(differs_on=["mariadb", "postgresql"])
 def test_each_form_does_what_its_recipes_promise(database, tmp_path):
     snippets = {listing: snippet_replacing(listing, "laravel", database) for listing in REPLACED}
     with running("started") as redis:
@@ -44,9 +42,8 @@ def test_each_form_does_what_its_recipes_promise(database, tmp_path):
             assert any(form in text for text in advice(recipe, database)), f"{recipe} lacks {form}"
 
 
-@pytest.mark.repeat
 @pytest.mark.upstream_bug
-@on_each(also_in_ci=["mariadb", "postgresql"])
+@on_each(differs_on=["mariadb", "postgresql"])
 def test_a_json_path_mishandles_floats_and_arrays_on_some_databases(database, tmp_path):
     script = r"""
         Schema::create('items', fn ($table) => $table->json('settings'));

@@ -65,7 +65,6 @@ OUTAGE = """
 """
 
 
-@pytest.mark.sample(1)
 @on_each("mysql", "postgresql")
 @pytest.mark.parametrize("screen", SCREENS)
 def test_a_failing_email_ends_in_failed_jobs_and_can_be_sent(tmp_path, screen, database):

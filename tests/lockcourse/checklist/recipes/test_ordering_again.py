@@ -8,7 +8,7 @@ import pytest
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.pull_requests import pull_requests
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
@@ -16,14 +16,13 @@ from tests.lockcourse.checklist.patterns.harness.worker import Worker
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each
 from tests.lockcourse.checklist.recipes.test_checkouts import shown_code, view_of
 from tests.lockcourse.checklist.test_comments import prose
-from tests.tiers import repeat_unless
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
 
 on_every_stack = pytest.mark.parametrize(
     "framework, database",
     [
-        pytest.param(*one, marks=requirements(*one) + repeat_unless(one == ("laravel", "mysql")))
+        pytest.param(*one, marks=in_each_language(*one))
         for one in ((language, database) for language in LANGUAGES for database in DATABASES)
     ],
 )
@@ -185,7 +184,7 @@ def test_the_listing_says_what_to_do_with_a_refused_or_cancelled_order(framework
     assert "after you cancel, refund or delete" in prose(code.source)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @on_every_stack
 def test_two_new_orders_are_refused_while_the_scheduler_charges_the_first(
     framework: str, database: str
@@ -220,7 +219,6 @@ def test_the_pull_request_refuses_only_a_repeat_of_an_unseen_order(
     Application(tmp_path, "charged-twice").run(f"require '{stories}';", database)
 
 
-@pytest.mark.repeat
 @on_each()
 def test_back_does_not_charge_an_order_that_the_pull_request_refused(
     tmp_path: Path, database: str

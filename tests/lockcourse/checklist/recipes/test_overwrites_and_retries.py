@@ -20,7 +20,6 @@ from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError, Worker
 from tests.lockcourse.checklist.pull_requests.application import Application, needs
 from tests.lockcourse.checklist.recipes import test_django_advice as django_advice
-from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.slow, pytest.mark.server]
 app, django = django_advice.app, django_advice.django
@@ -170,7 +169,7 @@ def test_a_later_flush_does_not_save_a_rejected_form(framework: str, database: s
 @pytest.mark.parametrize(
     "language, pattern, function, ids",
     [
-        pytest.param(one, *call, marks=requirements(one, "") + repeat_unless(one == "python"))
+        pytest.param(one, *call, marks=requirements(one, ""))
         for one in LANGUAGES
         for call in [
             ("atomic_increment", "increment", [1]),
@@ -201,10 +200,7 @@ def test_laravel_keeps_the_greater_value(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     "app",
-    [
-        pytest.param(one, marks=[pytest.mark.needs(one), *repeat_unless(one == "postgresql")])
-        for one in SERVERS
-    ],
+    [pytest.param(one, marks=pytest.mark.needs(one)) for one in SERVERS],
     indirect=True,
 )
 class TestDjango:

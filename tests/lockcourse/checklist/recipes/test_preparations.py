@@ -76,7 +76,6 @@ try {
 """
 
 
-@pytest.mark.repeat
 @on_each()
 def test_a_locked_migration_needs_its_database(tmp_path: Path, database: str) -> None:
     command = snippet_replacing("locked_migration", "laravel", database)
@@ -84,7 +83,6 @@ def test_a_locked_migration_needs_its_database(tmp_path: Path, database: str) ->
     Application(tmp_path).run(command + NEW_DATABASE, database)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mysql")
 def test_the_application_can_write_after_the_promotion() -> None:
     answers = {"stack_framework": "laravel", "stack_database": "mysql"}

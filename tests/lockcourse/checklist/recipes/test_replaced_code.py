@@ -70,7 +70,6 @@ CHANGES = {
 }
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("pattern", CHANGES)
 @on(ORMS, ["mysql"])
 def test_the_first_screen_says_how_to_reload_a_stale_model(framework, database, pattern):
@@ -92,7 +91,6 @@ def test_the_first_screen_says_how_to_reload_a_stale_model(framework, database, 
         assert lab.results["A"] == values
 
 
-@pytest.mark.sample(1)
 @on(LANGUAGES)
 def test_each_request_gets_its_own_total(framework, database):
     view = view_of("counter_loses_increments", framework, database, rule="none", storage="column")

@@ -14,7 +14,6 @@ from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
 from tests.lockcourse.checklist.views import result_view
-from tests.tiers import repeat_unless
 
 ANSWERS = {
     "hold_during_payment": {"item": "quantity"},
@@ -34,13 +33,11 @@ def screen(recipe: str, framework: str = "laravel") -> Any:
 
 
 def on_each_framework(*recipes: str) -> pytest.MarkDecorator:
-    """CI runs only the first recipe, on Laravel."""
     stacks = [
         pytest.param(
             recipe,
             framework,
-            marks=requirements(framework, "mysql")
-            + repeat_unless((recipe, framework) == (recipes[0], "laravel")),
+            marks=requirements(framework, "mysql"),
         )
         for recipe in recipes
         for framework in FRAMEWORKS
@@ -199,8 +196,7 @@ def test_a_balance_pays_only_for_finished_work(recipe: str, framework: str) -> N
         lab.run()
 
 
-@pytest.mark.repeat
-@pytest.mark.parametrize("status", ["held", pytest.param("expired", marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("status", ["held", "expired"])
 @on_each_framework(STOCK, PLACES)
 def test_a_payment_and_a_cancellation_do_not_deadlock(
     recipe: str, framework: str, status: str

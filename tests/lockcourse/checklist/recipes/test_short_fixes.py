@@ -75,7 +75,6 @@ def test_php(tmp_path):
         assert Application(tmp_path).run(script, "mysql", env | {name: value}) == "finished"
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=pytest.mark.needs(name)) for name in django_advice.SERVERS]
 )

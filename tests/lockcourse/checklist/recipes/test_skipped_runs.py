@@ -109,7 +109,6 @@ LISTINGS = {
 }
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "redis-server", "mysql")
 @pytest.mark.parametrize("pattern", LISTINGS)
 def test_a_listing_needs_its_own_heartbeat(laravel: Laravel, pattern: str) -> None:

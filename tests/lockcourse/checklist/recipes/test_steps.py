@@ -38,8 +38,7 @@ def functions_named(text, pattern):
     return set(re.findall(r"`(\w+)\(", text)) & set(re.findall(r"^def (\w+)", source, re.M))
 
 
-@pytest.mark.sample(20)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("patterns, steps", list(steps_with_code()))
 def test_steps_run_only_tested_functions(patterns, steps):
     for step in steps:

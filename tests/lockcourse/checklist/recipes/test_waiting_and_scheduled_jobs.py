@@ -40,7 +40,7 @@ def test_a_daily_task_must_be_scheduled_in_utc(zone: str, runs_again: bool) -> N
     assert "Schedule in UTC" in steps("redis_time_slot", "python")
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("language, database", stack_parameters("per_key_queue"))
 def test_jobs_enqueued_after_the_update_follow_its_order(language: str, database: str) -> None:
     def setup(lab: Any) -> None:  # This row stands for an order and its version.

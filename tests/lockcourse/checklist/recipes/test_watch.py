@@ -87,8 +87,7 @@ def distinct_paths(recipe: str) -> list[Answers]:
     return list(distinct.values())
 
 
-@pytest.mark.sample(3)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_every_result_of_a_recipe_names_only_what_its_code_has(recipe: str) -> None:
     faults = set()
@@ -105,8 +104,7 @@ def test_every_result_of_a_recipe_names_only_what_its_code_has(recipe: str) -> N
     assert not faults
 
 
-@pytest.mark.sample(8)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("pattern", code_ids())
 def test_every_listing_names_only_what_its_code_has(pattern: str) -> None:
     text, faults = load_text(pattern), set()

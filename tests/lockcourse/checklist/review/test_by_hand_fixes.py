@@ -44,7 +44,7 @@ def test_abandoned(client: redis.Redis) -> None:
         assert client.ttl(KEY) == -1
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_repeated(client: redis.Redis) -> None:
     for token in "AB":
         assert client.set(KEY, token, nx=True)
@@ -53,13 +53,13 @@ def test_repeated(client: redis.Redis) -> None:
     assert 200 < client.ttl("report:started") <= 300
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_check_first(client: redis.Redis) -> None:
     assert [client.exists(KEY) for _ in "AB"] == [0, 0]
     assert [fix(client, "check_first", token) for token in "AB"] == [True, None]
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_connection(client: redis.Redis) -> None:
     address = client.get_connection_kwargs()
     with (

@@ -67,7 +67,6 @@ def own_server(database: str) -> Iterator[MariaServer]:
             server.remove()
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "database", [pytest.param(name, marks=pytest.mark.needs(name)) for name in ("mariadb", "mysql")]
 )
@@ -105,7 +104,7 @@ def test_the_query_log_shows_a_run_and_its_settings_are_restored(database: str) 
 
 
 @pytest.mark.needs("postgresql")
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_postgresqls_log_is_turned_on_and_off_again() -> None:
     if database_server().process is None:
         pytest.skip("This test changes the server's settings, so it needs a private server.")

@@ -166,7 +166,7 @@ def test_the_terminal_asks_which_of_the_schedulers_locks_is_used(
     assert " 6  Symfony Lock" in text  # The manual's numbers, which scripts use.
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_enter_accepts_the_schedulers_lock_that_the_description_names() -> None:
     replies = ["=Review it", "", "", "", "=queued twice", "=Wasted work"]
     text = converse("onOneServer() runs on both servers, which share Redis", *replies)[1]

@@ -11,7 +11,7 @@ from tests.lockcourse.checklist.test_search import QUERIES
 from tests.lockcourse.checklist.test_terminal import DEADLOCK, LARAVEL, converse
 from tests.lockcourse.checklist.views import result_view
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 SEARCHES = {
     "1213 Deadlock found (SQL: delete from `cache_locks` where `expiration` <= 1)": "lock_table",

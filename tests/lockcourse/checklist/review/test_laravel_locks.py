@@ -11,7 +11,6 @@ import pytest
 from lockcourse.checklist.review.loading import FOLDER, lock
 from locklab.servers import running
 from tests.lockcourse.checklist.pull_requests.application import Application
-from tests.tiers import repeat_unless
 
 SCRIPT = Path(__file__).with_name("laravel_cases.php")
 #: For each cause, such as "job.dropped", the key of its case in the script.
@@ -31,7 +30,7 @@ def parameters() -> Iterator[object]:
     for name in CASES:
         database = "mysql" if re.search("DB::|^Order::", CAUSES[name].code) else None
         needs = pytest.mark.needs("current-php", "redis-server", *filter(None, [database]))
-        marks = [needs, *repeat_unless(name in ("lock.expired", "job.dropped", "unique.dropped"))]
+        marks = [needs]
         if name == "add.connection":
             marks.append(pytest.mark.upstream_bug)
         yield pytest.param(name, database, id=name, marks=marks)
@@ -55,7 +54,6 @@ def test_all_code_has_a_case_and_fits_the_screen() -> None:
         assert all(len(line) <= 100 for line in cause.code.splitlines()), name
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mysql")
 def test_the_database_store_behaves_as_its_causes_say(tmp_path: Path) -> None:
     script = f"require '{SCRIPT.with_name('database_store.php')}'; echo 'true';"

@@ -8,7 +8,7 @@ from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.strings import strings
 from tests.lockcourse.checklist.test_terminal import DEADLOCK, LARAVEL, converse
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 ROW_LOCK = ("=Review it", "=database row lock", "=data is still wrong")
 OVERSOLD = catalogue().recipes["last_item_oversold"].symptom[:40]

@@ -22,7 +22,6 @@ from tests.faulty_proxy import FaultyProxy
 REDIS_PY, DJANGO = lock("redis_py").causes, lock("django_add").causes
 KEY, CACHE_KEY = "order:42", ":1:order:42"
 TESTED: set[str] = set()
-repeat = pytest.mark.repeat
 
 
 def fixes(*causes: Cause) -> pytest.MarkDecorator:
@@ -140,7 +139,7 @@ def test_a_slow_task_leaves_the_next_lock_alone(worker: Worker, cause: Cause) ->
         worker.run(cause.code)
 
 
-@repeat
+@pytest.mark.slow
 @fixes(DJANGO["foreign_release"])
 def test_the_lock_covers_the_work(
     worker: Worker, cause: Cause, caplog: pytest.LogCaptureFixture
@@ -158,7 +157,7 @@ def test_the_lock_covers_the_work(
     assert "Could not release" in caplog.text
 
 
-@repeat
+@pytest.mark.slow
 @fixes(REDIS_PY["repeated"])
 def test_one_run_per_period(worker: Worker, cause: Cause) -> None:
     runs = []
@@ -168,14 +167,14 @@ def test_one_run_per_period(worker: Worker, cause: Cause) -> None:
     assert runs == [1, 1, 1, 2]
 
 
-@repeat
+@pytest.mark.slow
 def test_the_error_after_an_expiry(worker: Worker) -> None:
     with pytest.raises(LockNotOwnedError) as error, worker.lock:
         worker.elapse(800)
     assert error.value.message in REDIS_PY["expired"].tell
 
 
-@repeat
+@pytest.mark.slow
 @fixes(DJANGO["abandoned"], DJANGO["expired"])
 def test_the_ttl_of_add(worker: Worker, cause: Cause) -> None:
     for timeout, ttl in ([], pytest.approx(300, abs=30)), ([None], -1), ([0], -2):
@@ -187,7 +186,7 @@ def test_the_ttl_of_add(worker: Worker, cause: Cause) -> None:
         worker.elapse(1000, CACHE_KEY)
 
 
-@repeat
+@pytest.mark.slow
 @fixes(REDIS_PY["check_first"], DJANGO["check_first"])
 def test_only_one_worker_acquires(worker: Worker, cause: Cause) -> None:
     assert not any(worker.lock.locked() or worker.cache.get(KEY) for _ in "AB")
@@ -196,7 +195,7 @@ def test_only_one_worker_acquires(worker: Worker, cause: Cause) -> None:
         worker.run(cause.code, lock=worker.client.lock(KEY))
 
 
-@repeat
+@pytest.mark.slow
 @fixes(REDIS_PY["contended"])
 def test_a_nested_wait_ends(worker: Worker, cause: Cause) -> None:
     worker.run(cause.code)
@@ -209,7 +208,7 @@ def test_a_nested_wait_ends(worker: Worker, cause: Cause) -> None:
         worker.lock.acquire()
 
 
-@repeat
+@pytest.mark.slow
 @fixes(REDIS_PY["unreleased"])
 def test_another_process_needs_the_token(worker: Worker, cause: Cause) -> None:
     sender, receiver = cause.code.split("\n\n")
@@ -222,7 +221,7 @@ def test_another_process_needs_the_token(worker: Worker, cause: Cause) -> None:
     assert not worker.lock.locked()
 
 
-@repeat
+@pytest.mark.slow
 def test_another_thread_needs_a_shared_token(worker: Worker) -> None:
     with ThreadPoolExecutor() as pool:
         with worker.lock:
@@ -232,7 +231,7 @@ def test_another_thread_needs_a_shared_token(worker: Worker) -> None:
             assert pool.submit(shared.reacquire).result()
 
 
-@repeat
+@pytest.mark.slow
 def test_the_cache_can_destroy_a_lock(worker: Worker) -> None:
     with pytest.raises(LockNotOwnedError), worker.lock:
         worker.cache.clear()
@@ -241,7 +240,7 @@ def test_the_cache_can_destroy_a_lock(worker: Worker) -> None:
     assert not worker.cache.add(KEY, 1)
 
 
-@repeat
+@pytest.mark.slow
 def test_a_lost_reply_is_not_a_busy_lock(worker: Worker) -> None:
     def acquire(client: redis.Redis) -> bool:
         with client:
@@ -276,7 +275,7 @@ def finish_the_other_holder(**_):
 """
 
 
-@repeat
+@pytest.mark.slow
 @pytest.mark.parametrize(("uses_retry", "runs"), [(True, 121), (False, 4)])
 def test_a_wait_leaves_the_retry_limit_of_other_jobs_alone(
     worker: Worker, tmp_path: Path, uses_retry: bool, runs: int
@@ -305,7 +304,7 @@ def test_a_wait_leaves_the_retry_limit_of_other_jobs_alone(
     assert [int(worker.client.get(f"runs:{job}")) for job in ("waiting", "failing")] == [1, runs]
 
 
-@repeat
+@pytest.mark.slow
 @fixes(REDIS_PY["redelivered"])
 def test_the_broker_leaves_a_running_task_alone(worker: Worker, cause: Cause) -> None:
     from celery import Celery
@@ -321,7 +320,7 @@ def test_the_broker_leaves_a_running_task_alone(worker: Worker, cause: Cause) ->
             assert worker.client.llen("jobs") == copies
 
 
-@repeat
+@pytest.mark.slow
 @fixes(DJANGO["unshared"])
 def test_processes_share_the_cache(worker: Worker, cause: Cause) -> None:
     add = "from django.core.cache import cache; print(cache.add('order:42', 1))"
@@ -331,7 +330,7 @@ def test_processes_share_the_cache(worker: Worker, cause: Cause) -> None:
     assert in_django(shared, add) + in_django(shared, add) == ["True", "False"]
 
 
-@repeat
+@pytest.mark.slow
 @pytest.mark.needs("postgresql")
 @fixes(DJANGO["repeated"])
 def test_finished_work_is_not_repeated(orm: Callable[..., list[str]], cause: Cause) -> None:
@@ -340,7 +339,7 @@ def test_finished_work_is_not_repeated(orm: Callable[..., list[str]], cause: Cau
     assert orm(cause.code, cause.code) == ["3"]
 
 
-@repeat
+@pytest.mark.slow
 @pytest.mark.needs("postgresql")
 @fixes(REDIS_PY["stale_read"])
 def test_the_holder_reads_again(orm: Callable[..., list[str]], cause: Cause) -> None:
@@ -350,7 +349,7 @@ def test_the_holder_reads_again(orm: Callable[..., list[str]], cause: Cause) -> 
     assert orm(nested, "except RuntimeError: print('refused')") == ["refused"]
 
 
-@repeat
+@pytest.mark.slow
 @pytest.mark.needs("postgresql")
 @fixes(REDIS_PY["stale_read"])
 def test_a_view_opts_out_of_atomic_requests(orm: Callable[..., list[str]], cause: Cause) -> None:

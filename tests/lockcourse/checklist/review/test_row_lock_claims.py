@@ -10,11 +10,10 @@ import pytest
 
 from locklab import explore
 from locklab.stores import mysql
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
 from tests.lockcourse.checklist.views import result_view
 from tests.php_stacks import current_php
-from tests.tiers import repeat_unless
 
 SCHEMA = """
 CREATE TABLE orders (id INT PRIMARY KEY, total INT);
@@ -56,7 +55,7 @@ ON_POSTGRESQL = ON_MYSQL | {
 @pytest.mark.parametrize(
     "database",
     [
-        pytest.param(one, marks=requirements("laravel", one) + repeat_unless(one == "postgresql"))
+        pytest.param(one, marks=in_each_language("laravel", one))
         for one in ("mysql", "mariadb", "postgresql")
     ],
 )
@@ -124,7 +123,6 @@ def spend(steps: str):
     return worker, "SELECT total < 0 FROM orders"
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "program, recipe, answer",
@@ -162,7 +160,6 @@ CREATE TABLE notes (order_id INT, FOREIGN KEY (order_id) REFERENCES orders (id))
 DETACH = "UPDATE items SET order_id = NULL WHERE id = {}".format
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "words, other_transaction",

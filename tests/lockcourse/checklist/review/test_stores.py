@@ -59,7 +59,7 @@ def test_every_store_and_cause_that_the_data_names_exists() -> None:
             assert symptom in opening().symptoms and set(keys) <= set(lock("other").causes)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("store", [store for store in stores() if store != "redis"])
 def test_nobody_else_gets_advice_on_redis(store: str) -> None:
     for name, symptom in product(WITH_STORES, opening().symptoms):
@@ -126,7 +126,7 @@ def test_a_deadlock_while_laravel_prunes_its_locks_comes_first() -> None:
     assert "pruning" in first["tell"] and "lock_lottery" in first["code"]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("replies", "sign"),
     [

@@ -102,7 +102,6 @@ def test_unheld(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_abandoned(run: Php) -> None:
     assert run("""
         $lock->acquire(); see(minutes()); $lock->release();
@@ -112,7 +111,6 @@ def test_abandoned(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_unshared(run: Php) -> None:
     assert run("""
         class Local extends Command\\Command { use Command\\LockableTrait { lock as public; } }
@@ -132,7 +130,6 @@ def test_unshared(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 @pytest.mark.parametrize("database", ["MariaDB", "PostgreSQL"])
 def test_repeated(run: Php, real: Callable[..., Any], database: str) -> None:
     dsn = real(database, *ORDERS).dsn
@@ -145,7 +142,6 @@ def test_repeated(run: Php, real: Callable[..., Any], database: str) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_expired(run: Php) -> None:
     assert run("""
         $lock = $factory->createLock('order:42', null);
@@ -161,7 +157,6 @@ def test_expired(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_dropped(run: Php) -> None:
     """patterns/test_symfony_locks.py runs the fix on a worker."""
     worker = r"""
@@ -194,7 +189,6 @@ def test_dropped(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_check_first(run: Php) -> None:
     assert run("<check_first> see(busy());") == [True]
     assert run("""
@@ -203,7 +197,6 @@ def test_check_first(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_stale_read(run: Php, real: Callable[..., Any]) -> None:
     code = """
@@ -217,7 +210,6 @@ def test_stale_read(run: Php, real: Callable[..., Any]) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_unreleased(run: Php) -> None:
     sender, receiver = CAUSES["unreleased"].code.split("\n\n")
     [saved] = run(sender + "see($saved);")
@@ -227,7 +219,6 @@ def test_unreleased(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_contended(run: Php) -> None:
     held = "$other->acquire(); $other->refresh(1);"
     held += "$factory = new LockFactory(new RedisStore($predis, 0.1));"
@@ -236,7 +227,6 @@ def test_contended(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_key_clash(run: Php) -> None:
     assert run("""
         $lock->acquire(); see((string) $predis->type('order:42'));
@@ -247,7 +237,6 @@ def test_key_clash(run: Php) -> None:
 
 
 @needs_php
-@pytest.mark.repeat
 def test_connection(run: Php, proxy: FaultyProxy) -> None:
     """tests/facts/test_php.py covers the late reply on phpredis."""
     run("$factory->createLock('order:42', autoRelease: false)->acquire();")

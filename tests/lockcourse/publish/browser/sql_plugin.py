@@ -60,6 +60,12 @@ def pytest_collection_modifyitems(items):
     ]
 
 
+def pytest_sessionfinish(session):
+    """A run that compares nothing, or in which PGlite refuses many answers, shows nothing."""
+    if results["same feedback"] <= 10 * results["cannot be checked"]:
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
 def pytest_terminal_summary(terminalreporter):
     terminalreporter.section("PGlite compared with PostgreSQL")
     for line in [*details, *(f"{result}: {count}" for result, count in results.most_common())]:

@@ -4,7 +4,6 @@ The answers here use features that are hard to reproduce on one connection. The 
 supply the others, through `sql_plugin`.
 """
 
-import re
 from functools import partial
 
 import pytest
@@ -12,7 +11,6 @@ import pytest
 from lockcourse.exercises import ch01, ch05, ch05b, ch08, ch10
 from locklab import replay
 from locklab.stores import postgres
-from tests import reruns
 from tests.lockcourse.exercises import return_designs
 from tests.lockcourse.publish.browser.sql_on_node import compare, on_pglite
 
@@ -307,7 +305,6 @@ ANSWERS = {
 }
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("name", ANSWERS)
 def test_an_answer_gets_the_feedback_of_the_real_server(name):
     grade, expected = ANSWERS[name]
@@ -319,14 +316,3 @@ def test_an_answer_gets_the_feedback_of_the_real_server(name):
         assert comparison.result != "contradiction"
         assert comparison.pglite.sentence == comparison.server.sentence
         assert repr(comparison.pglite).startswith(expected)
-
-
-@pytest.mark.repeat
-@pytest.mark.timeout(reruns.TIMEOUT_S)
-def test_no_answer_in_the_graders_tests_gets_a_contradicting_mark():
-    output = reruns.rerun(
-        "-p", "tests.lockcourse.publish.browser.sql_plugin", "tests/lockcourse/exercises"
-    )
-    counts = dict(re.findall(r"(?m)^(same feedback|cannot be checked): (\d+)$", output))
-    assert int(counts["same feedback"]) > 90
-    assert int(counts["cannot be checked"]) < 10

@@ -188,7 +188,6 @@ def walk(topic, seed, events):
     return counts
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("topic", TOPICS)
 @pytest.mark.parametrize(
     ("seed", "events"), [(0, 100), (1, 150), *((seed, 400) for seed in range(1, 8))]

@@ -99,13 +99,12 @@ def with_servers(case):
     return pytest.param(case, id=case.name, marks=marks)
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_every_fix_differs_visibly_from_its_bug():
     for case in bugs.every():
         assert {"+", "−"} & {sign for sign, _ in changes(case)}, case.name
 
 
-@pytest.mark.sample(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("version", ["buggy", "fixed"])
 @pytest.mark.parametrize("case", [with_servers(case) for case in bugs.every()])

@@ -115,7 +115,7 @@ def test_chapters_exist_and_each_bug_class_is_taught_at_most_once():
     assert notebook_for("F04") == "02-acquire-and-release"
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_built_site_is_self_contained(tmp_path):
     assert build(tmp_path, ["F02"]) == []
     assert {path.relative_to(tmp_path).as_posix() for path in tmp_path.rglob("*.html")} == {

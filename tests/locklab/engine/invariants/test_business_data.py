@@ -44,8 +44,7 @@ def run(check, commands):
     return explore(worker, setup=setup, check=check, pauses=0)
 
 
-@pytest.mark.sample(8)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("check", "commands", "cause"),
     [
@@ -73,8 +72,7 @@ def test_unreached_data_is_reported(check, commands, cause):
     assert cause in result.undecided
 
 
-@pytest.mark.sample(3)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("check", "commands", "compared"),
     [
@@ -98,7 +96,6 @@ def test_a_passing_verdict_names_the_data_and_the_servers(check, commands, compa
     assert f"Data compared: {', '.join(compared)}.\nServers: Redis 7" in result.text(Style())
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(
     ("line", "holds"), [("RuntimeException: no API key", False), ("0 failed, errors: 0", True)]

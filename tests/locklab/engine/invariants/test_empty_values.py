@@ -32,8 +32,7 @@ def cache_aside(old, new, in_hash=False, ttl=None, locked=False):
     return explore({"A": reader, "B": writer}, setup=setup, check=serializable_outcome, pauses=0)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [{}, {"ttl": 60}, {"in_hash": True}], ids=str)
 @pytest.mark.parametrize(("old", "new"), [("0", "1"), ("1", "0"), ("false", "true"), ("", "0")])
 def test_a_stale_cache_entry_is_found(old, new, options):

@@ -5,7 +5,7 @@ import pytest
 from locklab import explore, serializable_outcome
 from locklab.engine.model.verdict import Verdict
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 READ = "return redis.call('ttl', KEYS[1])"
 EXTEND = "return redis.call('expire', KEYS[1], redis.call('ttl', KEYS[1]) + 3600)"
@@ -78,7 +78,6 @@ def renew_before_a_refusal(me):
     me.redis.delete("lock")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "action", [extend, extend_after_a_script, extend_by_milliseconds, extend_the_expiry_time]
 )
@@ -102,14 +101,12 @@ def test_an_ignored_key_is_not_compared():
     assert search(extend, check=serializable_outcome.ignoring("pass")).verdict == Verdict.HOLDS
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize("pauses", [0, 1])
 @pytest.mark.parametrize("action", [extend_in_a_script, limit_the_rate, renew_a_lock])
 def test_correct_uses_of_a_ttl_hold(action, pauses):
     assert search(action, pauses).verdict == Verdict.HOLDS
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("pauses", [0, 1])
 def test_an_extension_under_a_lock_holds_although_the_ttl_is_rounded(pauses):
     def setup(lab):

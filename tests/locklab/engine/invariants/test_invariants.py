@@ -259,7 +259,7 @@ def test_every_builtin_invariant_has_a_case():
     assert all(getattr(labkit, name) == CASES[name].rule for name in known)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_the_buggy_worker_gives_the_shortest_counterexample(case):
     found = explore(case.breaker, check=case.rule, **case.bounds)
@@ -271,7 +271,7 @@ def test_the_buggy_worker_gives_the_shortest_counterexample(case):
     assert found.counterexample.trace.call.endswith(f"check=labkit.{name})")
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_the_correct_worker_passes_and_does_its_work(case):
     found = explore(case.keeper, check=case.rule, **case.bounds)
@@ -314,8 +314,7 @@ def watched(me):
             return "conflict"
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "writer", [read_and_write, increment, overwrite_in_a_transaction, increment_in_a_script]
 )

@@ -17,7 +17,7 @@ from locklab.engine.model.verdict import Verdict
 from locklab.sql import MYSQL, parse
 from locklab.stores import sqlite
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def database(*statements):
@@ -128,7 +128,6 @@ def assert_changes_verdict(program, english, spanish, without_guess, with_guess)
     assert "Because of" not in str(plain)
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("program", "english", "spanish", "without_guess"),
     [

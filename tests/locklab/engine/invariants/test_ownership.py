@@ -10,7 +10,7 @@ from locklab import only_the_owner_renews as renews
 from locklab.stores import sqlite
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 LOCK, JOBS = "unique:report", "jobs"
 
@@ -82,7 +82,7 @@ def reads_the_token_from_the_lock(me):
         (reads_the_token_from_the_lock, False),
     ],
 )
-@pytest.mark.parametrize("pauses", [0, pytest.param(1, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("pauses", [0, 1])
 def test_a_delegate_with_the_token_may_release_the_lock(work, holds, pauses):
     found = judged({"A": dispatching(), "B": work}, pauses=pauses)
     assert found == "holds within bounds" if holds else found.endswith("a lock held by A"), found
@@ -198,7 +198,6 @@ def everybody_out(me):
     me.redis.delete("places")
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("keeps", [own_field, guarded_field, guarded_member, own_score])
 def test_a_worker_may_release_its_own_field_or_member(keeps):
     assert judged(keeps) == "holds within bounds"

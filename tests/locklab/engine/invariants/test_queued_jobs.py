@@ -45,8 +45,7 @@ ONCE = "set lock:export a nx ex 30"
 PUSH = "rpush queues:mail job"
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "commands",
     [
@@ -96,8 +95,7 @@ NOT_WORK = {
 }
 
 
-@pytest.mark.sample(7)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NOT_WORK)
 def test_other_writes_to_a_queue_are_no_evidence(name):
     result = run(*NOT_WORK[name])

@@ -32,7 +32,7 @@ def test_an_atomic_update_of_a_session_holds():
     assert_holds(add_to_cart, setup=one_session, check=serializable_outcome)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("update", "expected"),
     [

@@ -14,7 +14,6 @@ from locklab.command.report.diagnosis import diagnose
 from locklab.drawing.damage import find_damage
 from locklab.drawing.story import Story
 from locklab.stores import sqlite
-from tests.tiers import repeat_unless
 
 BUG, OK = "violated", "holds within bounds"
 LOST, STUCK = "possible_lost_update", "possible_self_deadlock"
@@ -156,12 +155,11 @@ PROGRAMS = {
     ("final:c=2", OK): ["INCR c", "SELECT 3 | INCR c;"],
     ("final:c=2", BUG): ["SELECT 3 | SET c 1", "INCR c | SELECT 3 | SET c 1"],
 }
-#: CI runs the first program for each invariant and verdict, and every fifth one after it.
 ROWS = [
-    pytest.param(check, program, expected, marks=repeat_unless(index % 5 == 0))
+    (check, program, expected)
     for (checks, expected), programs in PROGRAMS.items()
     for check in checks.split()
-    for index, program in enumerate(programs)
+    for program in programs
 ]
 
 
@@ -175,8 +173,7 @@ def fills(read, write):
     return lambda me: (send(me.redis, read) or send(me.redis, write)) and None
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("read", "write"),
     [
@@ -213,8 +210,7 @@ def test_a_read_whose_reply_is_lost_cannot_be_stale(read):
     assert verdict("no-lost-update", workers, faults="?") == OK
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("read", "write"),
     [
@@ -274,16 +270,14 @@ ABOUT_KEYS = {check.partition(":")[0] for checks, _ in PROGRAMS for check in che
 ABOUT_THE_WORK = sorted(INVARIANTS.keys() - ABOUT_KEYS)
 
 
-@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("check", [*ABOUT_THE_WORK, "at-most:1,given-back"])
-@pytest.mark.parametrize("acquire", [pytest.param(f"{NX};", marks=pytest.mark.repeat), LUA_GET])
+@pytest.mark.parametrize("acquire", [f"{NX};", LUA_GET])
 def test_every_other_invariant(check, acquire):
     assert [verdict(check, guarded(acquire, is_buggy)) for is_buggy in (True, False)] == [BUG, OK]
 
 
-@pytest.mark.sample(3)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("program", OVERWRITES)
 def test_a_picture_marks_the_overwrite(program):
     schedule = "A B " * (program.count("|") + 1 - program.count("SELECT"))

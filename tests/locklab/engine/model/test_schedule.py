@@ -19,7 +19,7 @@ moves = st.one_of(
 quick = settings(derandomize=True, max_examples=200, deadline=None)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @quick
 @given(st.lists(moves))
 def test_a_schedule_round_trips_through_text(made):
@@ -28,7 +28,7 @@ def test_a_schedule_round_trips_through_text(made):
     assert Schedule.parse(schedule) == schedule
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @quick
 @given(st.lists(moves), st.sampled_from(["", " ", "\t", "  \n ", " # A! comment t\n"]))
 def test_whitespace_and_comments_are_ignored(made, between):

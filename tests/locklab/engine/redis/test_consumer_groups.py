@@ -10,7 +10,7 @@ def one_job(lab):
     lab.redis.xadd("jobs", {"n": 1})
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(("pauses", "verdict"), [(0, "holds within bounds"), (1, "violated")])
 def test_a_paused_consumer_loses_its_entry(pauses, verdict):
     def consume(me):
@@ -36,7 +36,7 @@ def test_an_entry_can_be_claimed_before_a_longer_lease_expires():
     assert replay({"A": claim}, "t A A", setup=setup).pending["A"].value == (1, "1")
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("key", "verdict"), [("last:{}", "holds within bounds"), ("last", "violated")]
 )

@@ -32,14 +32,14 @@ def polling_worker(me):
     me.redis.delete("lock")
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("pauses", "faults"),
     [
-        pytest.param(0, "", marks=pytest.mark.repeat),
+        (0, ""),
         (1, ""),
-        pytest.param(0, "!", marks=pytest.mark.repeat),
-        pytest.param(1, "?", marks=pytest.mark.repeat),
+        (0, "!"),
+        (1, "?"),
     ],
 )
 def test_an_unknown_python_gives_the_same_result(monkeypatch, pauses, faults):

@@ -93,8 +93,7 @@ def worker(wait, seconds, pause, works):
     return polls
 
 
-@pytest.mark.sample(3)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_counts_match_the_unreduced_search(seed):
     draw = random.Random(seed)

@@ -131,8 +131,7 @@ def explore_with_writer(worker, **options):
     return explore(workers, check=out_is_not_one, **options)
 
 
-@pytest.mark.sample(4)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "worker",
     [
@@ -166,7 +165,7 @@ def test_each_reduction_is_reported_and_can_be_turned_off(monkeypatch, worker):
     assert (result.verdict, result.reduced) == ("violated", False)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @needs_bytecode_analysis
 def test_switching_in_mid_search_is_reproducible_and_preserves_the_result():
     def increment_four_times(me):

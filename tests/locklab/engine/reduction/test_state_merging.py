@@ -341,7 +341,7 @@ REMEMBER = (
 )
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("worker", [*MERGEABLE, *REMEMBER], ids=lambda worker: worker.__name__)
 @needs_bytecode_analysis
 def test_states_merge_only_if_the_reply_is_not_retained(worker, monkeypatch):
@@ -426,8 +426,7 @@ def with_a_lock(me):
         lock.release()
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", ["", "!", "?"])
 @pytest.mark.parametrize("worker", [until, with_a_lock], ids=lambda one: one.__name__)
 def test_merging_preserves_schedule_counts(worker, faults):

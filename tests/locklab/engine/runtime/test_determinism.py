@@ -49,7 +49,7 @@ def printed(seed):
     return done.stdout
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_output_does_not_depend_on_the_hash_seed():
     first, second = printed("1"), printed("2")
     assert first.splitlines() == second.splitlines()
@@ -71,7 +71,7 @@ def test_repeated_runs_give_identical_traces():
             assert one.transition == other.transition
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_explorations_do_not_affect_each_other():
     first = explore(with_waiting, check=mutual_exclusion)
     explore(lease, check=mutual_exclusion, faults="!")

@@ -71,7 +71,7 @@ def setup(lab):
 
 
 @pytest.mark.parametrize(("kind", "method", "call"), REPLACEMENTS)
-@pytest.mark.parametrize("careless", [True, pytest.param(False, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("careless", [True, pytest.param(False, marks=pytest.mark.slow)])
 def test_an_internal_error_makes_the_result_undecided(monkeypatch, kind, method, call, careless):
     async def later(me):
         await call(me)

@@ -14,7 +14,7 @@ from locklab.engine.model.errors import WorkerStuckInPython
 from locklab.engine.redis import private_apis
 from tests.locklab.engine.programs import anything, counting
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def ends(worker, schedule, workers="A"):
@@ -49,7 +49,6 @@ def test_an_asynchronous_worker_interleaves_like_a_plain_one(commands):
         assert found.schedules == comb(2 * commands, commands)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("commands", [(2, 2), (1, 4), (1, 1, 2)])
 def test_tasks_interleave_like_threads(commands):
     tasks = explore(together(*commands), check=anything, workers="A", pauses=0)

@@ -12,7 +12,7 @@ from locklab import LabkitError, NotModelled, ScheduleError, explore, mutual_exc
 from locklab.engine.model.schedule import Schedule
 from tests.locklab.engine.programs import anything, counting
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def in_a_thread(me, work, daemon=None):
@@ -40,7 +40,6 @@ def test_two_threads_interleave_like_two_workers(commands):
     assert threads.schedules == workers.schedules == comb(2 * commands, commands)
 
 
-@pytest.mark.repeat
 def test_the_schedule_count_of_threads_and_workers_is_multinomial():
     found = explore({"A": [counting(2)] * 3, "B": counting(2)}, check=anything, pauses=0)
     assert found.schedules == factorial(8) // 2**4

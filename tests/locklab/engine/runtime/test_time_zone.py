@@ -21,7 +21,7 @@ print(before, simulate(worker, workers="A").pending["A"].value, time.localtime(0
 """
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_worker_runs_in_utc_and_the_machines_zone_comes_back():
     environment = os.environ | {"TZ": "JST-9"}  # Windows understands this form too.
     output = subprocess.check_output([sys.executable, "-c", SCRIPT], cwd=ROOT, env=environment)

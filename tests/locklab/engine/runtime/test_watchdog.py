@@ -8,7 +8,7 @@ from locklab import replay
 from locklab.engine.runtime import process, watchdog
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_time_that_an_external_program_takes_is_no_busy_loop(monkeypatch):
     def waits(me):
         with watchdog.paused():

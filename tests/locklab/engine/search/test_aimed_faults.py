@@ -23,8 +23,7 @@ def test_a_targeted_fault_affects_only_the_named_worker():
     assert schedules("A!") == 6 + 3 + (1 + 2 + 3)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", "?~-")
 def test_an_untargeted_fault_is_the_union_of_the_targeted_ones(kind):
     """With a budget of one, the fault hits A, hits B, or does not occur."""
@@ -100,8 +99,7 @@ def test_invalid_targeted_faults_are_rejected(faults, output):
     assert output in str(refused.value)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", ["A~A^", "~A^", "A~^"])
 def test_a_delayed_request_can_be_targeted(faults):
     assert schedules(faults) > schedules(faults.replace("A^", "").replace("^", ""))

@@ -65,7 +65,6 @@ def test_a_status_tells_zero_from_other_numbers_but_not_those_from_each_other():
     assert zero != one == two == RETURNED
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_an_effect_of_a_program(tmp_path):
     (tmp_path / "charge.php").write_text(r"""<?php

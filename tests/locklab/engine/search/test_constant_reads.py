@@ -27,7 +27,7 @@ def always_reduce(monkeypatch):
     monkeypatch.setattr("locklab.engine.bounded_search.BoundedSearch._assess", lambda self: None)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_final_states_match_the_brute_force_oracle(always_reduce, monkeypatch):
     finals, reduced = set(), 0
     monkeypatch.setattr(brute, "_is_wrong", lambda *final: bool(finals.add(repr(final))))
@@ -51,7 +51,7 @@ def test_final_states_match_the_brute_force_oracle(always_reduce, monkeypatch):
     assert reduced > 10
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_constant_reads_neither_multiply_states_nor_use_up_steps():
     def worker(me):
         for number in range(20):

@@ -89,7 +89,7 @@ def test_after_a_change_of_bounds_monitors_see_only_the_passage_of_time_again():
     assert seen[1:] == ["A", "t", "t"]
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_search_that_gives_up_reports_only_complete_rounds():
     def worker(me):
         for _ in range(6):
@@ -101,7 +101,6 @@ def test_a_search_that_gives_up_reports_only_complete_rounds():
     assert explore(worker, check=lambda lab: None, first=True, moves_max=5).coverage is None
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 def test_a_long_program_needs_few_runs_and_all_are_counted(tmp_path):
     (tmp_path / "job.php").write_text(r"""<?php

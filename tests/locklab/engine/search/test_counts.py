@@ -15,7 +15,7 @@ from tests.locklab.engine.programs import (
     without_lock,
 )
 
-pytestmark = [pytest.mark.slow(portable=True), pytest.mark.sample(2)]
+pytestmark = pytest.mark.slow
 
 # workers, pauses -> schedules, violating (from the checker's specification)
 TABLE = [
@@ -114,7 +114,6 @@ def test_the_schedule_count_of_independent_commands_is_multinomial(
     assert found.verdict == "holds within bounds"
 
 
-@pytest.mark.repeat
 def test_four_workers_have_three_trillion_schedules():
     found = explore(withdrawal(), check=money_is_right, workers="ABCD", setup=account)
     assert (found.schedules, found.states) == (3_422_351_591_712, 165_191)

@@ -9,8 +9,7 @@ from locklab.engine.model.errors import ScheduleError
 from locklab.engine.search import deadline_discovery
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("heartbeat_timeout_s", [2, 600])
 def test_an_unrelated_timeout_does_not_hide_a_takeover(heartbeat_timeout_s):
     def worker(me):

@@ -9,7 +9,7 @@ from lockcourse import locks
 from locklab import ScheduleError, explore, mutual_exclusion, replay, unique_fencing_tokens
 from tests.locklab.engine.programs import anything, counting, lease
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def take(me):

@@ -13,7 +13,7 @@ from locklab.engine.model.errors import LabkitError
 from locklab.stores import sqlite
 from tests.locklab.engine.programs import anything
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def polls_once(me):
@@ -23,7 +23,6 @@ def polls_once(me):
             me.redis.get("figures")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("deadline", [20_001, (5_000, 20_001), [20_001, 5_000]])
 def test_time_advances_to_an_explicit_deadline(deadline):
     """Two deadlines need two pauses, like two expiring keys."""
@@ -64,7 +63,6 @@ FORMS = {
 }
 
 
-@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("kept_in", ["value", "field", "JSON"])
 @pytest.mark.parametrize("form", FORMS)
@@ -180,7 +178,6 @@ def since(me, *, now, seconds):
         me.redis.get("figures")
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("seconds", [5, 90, 3600])
 @pytest.mark.parametrize("clock", ["time", "monotonic"])
 def test_a_lease_duration_in_the_code_is_discovered(clock, seconds):

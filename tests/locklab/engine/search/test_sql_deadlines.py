@@ -6,7 +6,6 @@ import pytest
 
 from locklab import explore, replay
 from locklab.stores import mariadb, postgres
-from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.server, pytest.mark.needs("mariadb", "postgresql")]
 HOLDS = "holds within bounds"
@@ -41,8 +40,8 @@ def against_payment(cancel, setup=None, pay=PAY, **bounds):
     return explore(workers, setup=setup or an_order(), check=one_winner, **bounds)
 
 
-def case(name, *values, in_ci=False):
-    return pytest.param(*values, id=name, marks=repeat_unless(in_ci))
+def case(name, *values):
+    return pytest.param(*values, id=name)
 
 
 def lease(column, now, stale, *, database=mariadb, checks_owner=False, caches=False):
@@ -71,7 +70,7 @@ def lease(column, now, stale, *, database=mariadb, checks_owner=False, caches=Fa
         case("month", "TIMESTAMP", "NOW()", "at < NOW() - INTERVAL 30 DAY"),
         case("date", "DATE", "CURDATE()", "at < CURDATE()"),
         case("time", "TIME", "ADDTIME(CURTIME(), '00:10:00')", "at < CURTIME()"),
-        case("years", "TIMESTAMP", "NOW() + INTERVAL 3 YEAR", "at < NOW()", in_ci=True),
+        case("years", "TIMESTAMP", "NOW() + INTERVAL 3 YEAR", "at < NOW()"),
         case("fraction", "DATETIME(6)", "NOW(6) + INTERVAL 500000 MICROSECOND", "at < NOW(6)"),
     ],
 )
@@ -80,7 +79,7 @@ def test_a_lease_expires(column, now, stale):
     assert lease(column, now, stale, checks_owner=True).verdict == HOLDS
 
 
-@pytest.mark.parametrize("database", [case("mariadb", mariadb), case("pg", postgres, in_ci=True)])
+@pytest.mark.parametrize("database", [case("mariadb", mariadb), case("pg", postgres)])
 def test_an_earlier_ttl_does_not_use_up_the_pause(database):
     result = lease("TIMESTAMP", "NOW()", OLD, database=database, caches=True)
     assert (result.verdict, result.bounds.lasting) == ("violated", True)
@@ -89,7 +88,7 @@ def test_an_earlier_ttl_does_not_use_up_the_pause(database):
 @pytest.mark.parametrize(
     ("database", "column", "stale"),
     [
-        case("now", mariadb, "TIMESTAMP DEFAULT CURRENT_TIMESTAMP", OLD, in_ci=True),
+        case("now", mariadb, "TIMESTAMP DEFAULT CURRENT_TIMESTAMP", OLD),
         case("pg", postgres, "TIMESTAMPTZ DEFAULT now()", OLD),
         case("later", mariadb, "DATETIME DEFAULT (NOW() + INTERVAL 5 MINUTE)", "at < NOW()"),
         case("utc", mariadb, "DATETIME DEFAULT (UTC_TIMESTAMP() + INTERVAL 5 DAY)", "at < NOW()"),
@@ -123,14 +122,12 @@ def test_only_a_default_stores_the_time_and_only_the_loser_compares_it(database,
             "NOW() - INTERVAL 1 DAY",
             "at BETWEEN NOW() - INTERVAL 21 DAY AND NOW() - INTERVAL 20 DAY",
             19 * 86_400 + 1,
-            in_ci=True,
         ),
         case(
             "period-before",
             "NOW() + INTERVAL 20 DAY",
             "DATE(at) = CURDATE() + INTERVAL 3 DAY",
             17 * 86_400 + 1,
-            in_ci=True,
         ),
     ],
 )
@@ -175,9 +172,9 @@ VIEW = f"CREATE VIEW due AS SELECT id FROM orders WHERE {OLD}"
 @pytest.mark.parametrize(
     ("cancel", "setup"),
     [
-        case("python", in_python, None, in_ci=True),
+        case("python", in_python, None),
         case("parameter", by_parameter, None),
-        case("period", due_in_three_days, DUE_LATER, in_ci=True),
+        case("period", due_in_three_days, DUE_LATER),
         case("count", counts_the_days, DUE_LATER),
         case("fetched", by_fetched_clock, None),
         case("transaction", script(*IN_TRANSACTION), None),
@@ -189,7 +186,6 @@ def test_other_ways_to_compare_a_time(cancel, setup):
     assert against_payment(cancel, setup).verdict == "violated"
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("database", "in_transaction", "verdict"),
     [(mariadb, False, "violated"), (mariadb, True, "violated"), (postgres, True, HOLDS)],
@@ -222,7 +218,6 @@ def test_a_comparison_that_only_a_race_reaches_gets_a_pause():
     assert "deadline=" in result.counterexample.trace.call
 
 
-@pytest.mark.repeat
 def test_a_start_just_before_2038_still_gets_its_early_deadlines():
     assert against_payment(script(CANCEL + OLD), start="2037-06-01").verdict == "violated"
 

@@ -60,7 +60,7 @@ def test_each_worker_stalls_as_the_holder_while_the_other_runs_to_its_end():
         ("lock read begin write unlock", [3]),
         ("lock read post unlock", [2]),
         ("lock read unlock", [2]),
-        pytest.param("lock" + " read write" * 5 + " unlock", [2, 4, 6], marks=pytest.mark.repeat),
+        pytest.param("lock" + " read write" * 5 + " unlock", [2, 4, 6], marks=pytest.mark.slow),
         ("dated read write unlock", [2]),
         ("brief forever read write unlock", []),
         ("lock read write", []),  # an ordinary key with a TTL

@@ -35,7 +35,7 @@ def next_workers(space, *schedule):
     return [move.worker for move, _ in space.successors(state) if not move.kind]
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "product",
     [

@@ -51,8 +51,7 @@ BUGS = {
 }
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", BUGS)
 def test_a_bug_at_the_end_of_a_wait_fails(name):
     result = explore(BUGS[name], setup=stocked, check=every_sale_counts)
@@ -62,8 +61,7 @@ def test_a_bug_at_the_end_of_a_wait_fails(name):
     assert replay(BUGS[name], schedule, setup=stocked, check=every_sale_counts).broken
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("goes_on", [True, False])
 def test_a_waiter_with_too_many_attempts_oversleeps_its_timeout(monkeypatch, goes_on):
     monkeypatch.setattr(whole_waits, "_SLEEPS_MAX", 50)
@@ -74,7 +72,7 @@ def test_a_waiter_with_too_many_attempts_oversleeps_its_timeout(monkeypatch, goe
         assert "deadline=" in result.counterexample.trace.call
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_a_waiter_that_gives_up_passes():
     result = explore(seller(after_ten_seconds), setup=stocked, check=serializable)
     assert result.verdict == "holds within bounds"
@@ -91,7 +89,7 @@ def after_a_timeout(record):
     return worker
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_waiter_that_counts_its_timeout_is_undecided_until_the_counter_is_ignored():
     worker = after_a_timeout(lambda me: me.redis.incr("timeouts"))
     result = explore(worker, setup=stocked, check=serializable)
@@ -101,8 +99,7 @@ def test_a_waiter_that_counts_its_timeout_is_undecided_until_the_counter_is_igno
     assert accepted.verdict == "holds within bounds"
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "record",
     [
@@ -123,7 +120,6 @@ def test_without_pauses_no_holder_is_slow():
     assert result.verdict == "holds within bounds"
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_a_program_that_works_after_its_timeout_fails(tmp_path):
     (tmp_path / "sell.php").write_text("""<?php

@@ -53,8 +53,7 @@ def with_library_lock(me):
     return True
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "worker", [locked(overrun), locked(lambda me: me.work(15)), with_library_lock]
 )
@@ -67,7 +66,7 @@ def test_work_beyond_the_ttl_is_explained_and_the_advice_finds_the_bug(worker):
     assert explore(worker, check=all_counted, pauses=1).counterexample
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_advice_allows_for_earlier_timers():
     worker = locked(lambda me: [me.sleep(6), me.sleep(6)])
     advice = explore(worker, check=all_counted, pauses=0).cause.retry_with
@@ -98,8 +97,7 @@ def with_cooldown(me):
     return bool(me.redis.set("cooldown", 1, nx=True, ex=10)) and count_slowly(me, overrun)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "worker",
     [locked(lambda me: None, wait_s=15), locked(renew), locked(outlast_cache_entry), with_cooldown],

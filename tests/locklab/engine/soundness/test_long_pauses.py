@@ -21,7 +21,7 @@ def explore_nested_leases(reads, **options):
     return explore(worker, check=serializable_outcome, pauses=1, **options)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize(("reads", "options"), [(80, {"first": True}), (28, {"moves_max": 100})])
 def test_constant_reads_do_not_use_up_the_limits(reads, options):
     assert explore_nested_leases(reads, **options).cause.reason is Reason.VIOLATED_WITH_LONGER_PAUSE

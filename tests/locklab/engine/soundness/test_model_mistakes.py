@@ -10,7 +10,6 @@ import pytest
 from locklab import explore
 from locklab.engine.invariants.vacuity import needing, worker_failure
 from locklab.stores import mariadb, postgres
-from tests.tiers import repeat_unless
 
 HOLDS = "holds within bounds"
 
@@ -181,7 +180,7 @@ PDO_SLIPS = {
     "rollBack": (lambda db: db.rollBack(), "ROLLBACK"),
 }
 DATABASES = [
-    pytest.param(database, marks=[*repeat_unless(database is mariadb), pytest.mark.needs(server)])
+    pytest.param(database, marks=pytest.mark.needs(server))
     for database, server in [(mariadb, "mariadb"), (postgres, "postgresql")]
 ]
 
@@ -199,7 +198,6 @@ def spend_with(database, spend):
     return explore(lambda me: spend(me.shared.db), setup=setup, check=all_spent)
 
 
-@pytest.mark.sample(5)
 @pytest.mark.server
 @pytest.mark.parametrize("database", DATABASES)
 @pytest.mark.parametrize("name", PDO_SLIPS)

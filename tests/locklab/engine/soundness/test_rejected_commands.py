@@ -39,40 +39,24 @@ def in_multi(*argv):
     return lambda me: me.redis.pipeline().execute_command(*argv).execute()
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("action", "quoted"),
     [
         (lambda me: me.redis.execute_command("SET", "k", 1, "IFEQ", 1), "SET k 1 IFEQ 1"),
         (in_multi("DELIFEQ", "k", 1), "unknown command"),
-        pytest.param(in_multi("SET", "k", 1, "IFEQ", 1), "syntax error", marks=pytest.mark.repeat),
-        pytest.param(
-            script("redis.pcall('DELIFEQ', 'k', 1) return 1"),
-            "unknown command",
-            marks=pytest.mark.repeat,
-        ),
+        (in_multi("SET", "k", 1, "IFEQ", 1), "syntax error"),
+        (script("redis.pcall('DELIFEQ', 'k', 1) return 1"), "unknown command"),
         (script("redis.pcall('SET', 'k', 1, 'IFEQ', 1) return 1"), "syntax error"),
-        pytest.param(
-            script("return server.call('GET', 'k')"), "'server'", marks=pytest.mark.repeat
-        ),
-        pytest.param(
-            script("redis.pcall('WAIT', 1, 0) return 1"),
-            "unknown command",
-            marks=pytest.mark.repeat,
-        ),
+        (script("return server.call('GET', 'k')"), "'server'"),
+        (script("redis.pcall('WAIT', 1, 0) return 1"), "unknown command"),
         (function("redis.pcall('DELIFEQ', 'k', 1) return 1"), "Unknown Redis command"),
-        pytest.param(
-            function("redis.pcall('SET', 'k', 1, 'IFEQ', 1) return 1"),
-            "syntax error",
-            marks=pytest.mark.repeat,
-        ),
-        pytest.param(
-            function("return server.call('GET', 'k')"), "'server'", marks=pytest.mark.repeat
-        ),
-        pytest.param(function("return nil + 1"), "attempt to", marks=pytest.mark.repeat),
-        pytest.param(function("if then"), "unexpected symbol", marks=pytest.mark.repeat),
+        (function("redis.pcall('SET', 'k', 1, 'IFEQ', 1) return 1"), "syntax error"),
+        (function("return server.call('GET', 'k')"), "'server'"),
+        (function("return nil + 1"), "attempt to"),
+        (function("if then"), "unexpected symbol"),
         (script("return nil + 1"), "attempt to"),
-        pytest.param(script("if then"), "unexpected symbol", marks=pytest.mark.repeat),
+        (script("if then"), "unexpected symbol"),
         (lambda me: me.shared.db.execute("SELECT price FROM item"), "no such column: price"),
     ],
 )

@@ -187,8 +187,7 @@ def looks_again(me):
     me.redis.lpop("queue")
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("worker", "schedule"),
     [
@@ -336,8 +335,7 @@ def compares_and_drops_the_reply(me):
     )
 
 
-@pytest.mark.sample(6)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("returns", [False, True])
 @pytest.mark.parametrize("looks", [False, True])
 @pytest.mark.parametrize("write", [updates, watches, compares, compares_and_drops_the_reply])
@@ -386,7 +384,7 @@ def test_a_waiter_that_never_reads_again_is_named():
     assert 'After "SET lock ' in str(found.retry_loop)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_a_loop_that_was_seen_to_end_is_not_a_retry_loop(monkeypatch):
     monkeypatch.setattr("locklab.engine.soundness.unbounded_retries._WINDOW", 4)
 
@@ -398,7 +396,7 @@ def test_a_loop_that_was_seen_to_end_is_not_a_retry_loop(monkeypatch):
     assert (found.verdict, found.retry_loop) == ("gave up", None)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_a_loop_over_different_items_is_not_a_retry_loop():
     def worker(me):
         for item in range(20):

@@ -192,7 +192,6 @@ def compute():
     return stored
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("work", "elapsed_ns"),
     [

@@ -35,7 +35,6 @@ def test_a_link_that_expires_now_cannot_be_spent_twice_in_a_serial_run():
     assert "credit is 100 at the end, but would be 50" in str(result)
 
 
-@pytest.mark.repeat
 def test_the_skew_does_not_break_a_users_invariant_under_a_lock():
     def credited_once(lab):
         assert int(lab.redis.get("credit")) == 50
@@ -51,7 +50,6 @@ def test_a_time_that_nothing_compares_is_written_instantly():
     assert trace.steps[-1].at_ms == 0
 
 
-@pytest.mark.repeat
 def test_a_sleep_that_writes_have_outlasted_does_not_turn_the_clock_back():
     code = SPEND_LINK + '    call("SET", "seen", now())\n'
     sleep = 'if os.environ["LABKIT_WORKER"] == "A": select.select([], [], [], 0.001)'
@@ -59,7 +57,6 @@ def test_a_sleep_that_writes_have_outlasted_does_not_turn_the_clock_back():
     assert [step.at_ms for step in trace.steps[-2:]] == [2, 2]
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php", "virtual-time")
 def test_a_reading_from_before_the_first_step_is_explained(php):
     worker = php("""

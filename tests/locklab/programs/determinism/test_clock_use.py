@@ -57,7 +57,6 @@ def test_local_modules_and_lock_libraries_are_examined(tmp_path, source, name, f
     assert bool(find_clock_call([str(job)])) == found
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "database",
     [
@@ -89,7 +88,6 @@ def test_runs_that_differ_because_real_time_has_passed_are_undecided():
     assert explore(worker, check=lambda lab: None, pauses=0).cause.reason is Reason.REAL_CLOCK
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("database", "driver"),
     [

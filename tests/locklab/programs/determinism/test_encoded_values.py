@@ -139,7 +139,7 @@ if (json_decode($redis->get($name))->seal !== $redis->get("seal:$name")) exit(1)
 @pytest.mark.parametrize(
     ("amount", "verdict"),
     [
-        pytest.param("$redis->incr('n')", Verdict.HOLDS, marks=pytest.mark.repeat),
+        ("$redis->incr('n')", Verdict.HOLDS),
         ("[$redis->incr('n'), $redis->get('n')][1]", Verdict.VIOLATED),
     ],
 )
@@ -148,7 +148,6 @@ def test_the_amount_in_a_signed_form_is_compared(php, amount, verdict):
 
 
 @pytest.mark.needs("virtual-time")
-@pytest.mark.repeat
 @pytest.mark.parametrize("new_id", ["uniqid()", "md5(uniqid())"])
 def test_ids_from_neighbouring_microseconds_stay_distinct(php, new_id):
     worker = php(f"""

@@ -24,7 +24,6 @@ if ($redis->get("lock") === $token) $redis->del("lock");
 """
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "token",
     [
@@ -45,7 +44,6 @@ def test_a_random_token_is_renamed_in_the_trace_but_not_for_the_program(php, tok
     assert trace.steps[-1].command == "DEL lock"
 
 
-@pytest.mark.repeat
 def test_the_same_token_has_the_same_name_in_every_run(php):
     worker = php(LOCK % "bin2hex(random_bytes(16))")
     first, second = (explore(worker, check=only_the_owner_releases, pauses=2) for _ in range(2))
@@ -91,7 +89,6 @@ if job:
 """
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_what_one_program_writes_another_reads_unchanged():
     """Timestamps, checksums, JSON and pickles still pass the reader's validation."""
@@ -126,7 +123,6 @@ def test_other_nondeterminism_is_reported_with_the_first_difference(php, tmp_pat
     assert 'The first difference: "1" and "2".' in str(caught.value)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("token", ['sprintf("%.6F", microtime(true))', "(string) microtime(true)"])
 def test_a_clock_based_token_differs_between_workers(php, token):
     worker = php(f"""
@@ -257,7 +253,6 @@ $redis->set(%s, base64_encode(json_encode(["count" => $count + 1, "other" => %s]
 """
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize(
     "other",
@@ -269,7 +264,6 @@ def test_a_lost_update_inside_an_encoded_value_is_found(php, other, key, verdict
     assert explore(worker, check=serializable, pauses=0).verdict == verdict
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_a_retry_may_put_another_seeded_token_beside_an_encoded_timestamp(php):
     worker = php("""
@@ -317,7 +311,6 @@ def test_a_lost_update_beside_a_uuid_in_binary_data_is_found(php):
     assert explore(php(UUID + code, seed=None), check=serializable, pauses=0).verdict == "violated"
 
 
-@pytest.mark.repeat
 def test_a_binary_value_can_be_ignored(php):
     worker = php('$redis->incr("n"); $redis->set("blob", pack("J", 7) . random_bytes(16));')
     assert_holds(worker, check=serializable.ignoring("blob"), pauses=0)

@@ -18,7 +18,7 @@ redis.recv(100)
 """
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @needs_seccomp
 def test_random_values_depend_only_on_the_seed_and_the_worker():
     def draws(seed):

@@ -14,7 +14,7 @@ from tests.locklab.programs.python_program import command, search
 
 pytestmark = [
     pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp"),
-    pytest.mark.slow(portable=True),
+    pytest.mark.slow,
 ]
 
 BLOCKED = "which this check did not create"
@@ -88,7 +88,6 @@ def test_no_other_name_leads_to_a_users_file(code):
     assert contents().items() >= before.items()
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "name",
     [
@@ -158,7 +157,6 @@ def test_a_cache_folder_can_be_cleared():
     assert contents() == {"var": None}
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     "code",
     [

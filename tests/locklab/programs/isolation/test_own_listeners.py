@@ -19,8 +19,7 @@ LISTEN = "server = socket.create_server(('127.0.0.1', 0))\n"
 CONNECT = "socket.create_connection(server.getsockname())\n"
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "code",
     [

@@ -30,7 +30,7 @@ from tests.locklab.programs.python_program import command, search
 from tests.project.source import ROOT
 from tests.requirements import linux_only
 
-slow = pytest.mark.slow(portable=True)
+slow = pytest.mark.slow
 in_both_roles = pytest.mark.parametrize("role", ["worker", "setup"])
 #: The exit code of a check whose program was blocked.
 BLOCKED = {"worker": 2, "setup": 3}
@@ -254,7 +254,7 @@ class TestFiles:
         assert (code, Path("app.sqlite").read_bytes()) == (BLOCKED[role], before)
         assert "SQLite cannot be checked" in output and "--sql schema.sql" in output
 
-    @pytest.mark.repeat
+    @pytest.mark.slow
     def test_workers_can_change_the_setups_file_and_the_check_can_be_repeated(self, run):
         setup = "--setup", program("open('stock.txt', 'w').write('5')")
         for _ in range(2):
@@ -275,7 +275,6 @@ open("app.log", "a").write("paid\\n")
         assert exit_code == 0, output
         assert Path("app.log").read_text().startswith("yesterday\npaid\n")
 
-    @pytest.mark.sample(1)
     @slow
     @pytest.mark.parametrize("code", ["", "open('out/race.md', 'w')"], ids=["beside", "same"])
     def test_a_report_survives_the_removal_of_the_checks_files(self, run_as, code):
@@ -397,7 +396,6 @@ class TestWithoutSeccomp:
         assert (code, os.listdir()) == (1, ["ran.log"])
         assert "--unprotected" in output.partition("Replay it")[2]
 
-    @pytest.mark.sample(1)
     @slow
     @pytest.mark.parametrize("is_text", [True, False])
     def test_assert_holds_runs_if_asked_and_so_does_its_replay_line(self, is_text):
@@ -432,7 +430,6 @@ def test_check_php_opts_out_only_for_source_text(monkeypatch, capsys, script, re
     assert ("--unprotected" in capsys.readouterr().out) == opts_out
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("php")
 @linux_only("the simulation of macOS")
 def test_on_macos_only_php_source_text_runs_without_an_option(tmp_path, server):

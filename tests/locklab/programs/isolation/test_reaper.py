@@ -37,8 +37,7 @@ replay(worker, "A", workers="A")
 """
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["SIGKILL", "SIGHUP"])
 def test_a_killed_checker_leaves_no_processes_or_files(name):
     with socket.create_server(("127.0.0.1", 0)) as server:

@@ -89,7 +89,6 @@ def test_endpoints_are_normalized():
     assert list(map(str, parsed)) == ["pay.test:443", "[2001:db8::2]:1", "192.0.2.2:2"]
 
 
-@pytest.mark.sample(1)
 @needs_seccomp
 @pytest.mark.slow
 @pytest.mark.needs("netns")
@@ -112,7 +111,6 @@ def test_another_host_is_blocked_unless_host_and_port_are_allowed(tmp_path, code
     assert "--allow-connect" in result["reason"]
 
 
-@pytest.mark.repeat
 @needs_seccomp
 @pytest.mark.needs("netns")
 @pytest.mark.parametrize(
@@ -129,7 +127,6 @@ def test_allowed_hosts_are_reachable(tmp_path, host, allowed, reached):
     assert "blocked" not in result["reason"]
 
 
-@pytest.mark.repeat
 @needs_seccomp
 @pytest.mark.needs("netns")
 def test_a_server_on_a_local_interface_is_blocked_as_a_local_one(tmp_path):
@@ -138,7 +135,6 @@ def test_a_server_on_a_local_interface_is_blocked_as_a_local_one(tmp_path):
     assert "could change real data there" in result["reason"]
 
 
-@pytest.mark.repeat
 @needs_seccomp
 @pytest.mark.needs("netns")
 def test_name_lookups_are_not_blocked(tmp_path):
@@ -171,7 +167,7 @@ def test_sql_is_suggested_only_to_a_program_without_a_database(has_database):
 
 
 @needs_seccomp
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_verdict_does_not_suggest_sql_when_it_was_given(address, tmp_path):
     (tmp_path / "tables.sql").write_text("CREATE TABLE item (id int PRIMARY KEY);")
     options = ["--sql", tmp_path / "tables.sql", "--dialect", "postgresql", "--real-time"]

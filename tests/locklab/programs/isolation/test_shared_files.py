@@ -16,7 +16,7 @@ from tests.locklab.programs.python_program import command, search
 
 pytestmark = [
     pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp"),
-    pytest.mark.slow(portable=True),
+    pytest.mark.slow,
 ]
 
 COUNTER = """
@@ -63,7 +63,6 @@ def test_a_shared_file_is_named(code):
     assert result.cause.details == {"files": "state"}
 
 
-@pytest.mark.repeat(portable=True)
 def test_a_shared_file_is_named_while_the_search_goes_on(monkeypatch):
     monkeypatch.setattr(Reporter, "is_due", True)
     worker, messages = process(command("open('state', 'w'); incr(); incr()"), real_time=True), []
@@ -79,7 +78,6 @@ def test_a_cache_in_files_ends_the_search_after_the_serial_runs():
     assert not result.schedules
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("mode", ["w", "r"], ids=["written", "only locked"])
 def test_a_cache_in_files_is_one_doubt_with_one_remedy(mode):
     os.makedirs(folder := "storage/framework/cache/data")
@@ -113,7 +111,6 @@ def test_logs_compiled_caches_and_private_files_are_harmless():
     assert result.verdict == "holds within bounds" and not result.raised
 
 
-@pytest.mark.repeat(portable=True)
 def test_seeding_does_not_make_random_directory_names_collide():
     result = two_workers("name = os.urandom(16).hex(); os.mkdir(name); incr(); os.rmdir(name)")
     assert result.verdict == "holds within bounds" and not result.raised
@@ -168,7 +165,6 @@ def test_the_memory_of_an_interrupted_call_is_not_taken_for_a_path(monkeypatch):
     assert interrupted and result.verdict == "holds within bounds"
 
 
-@pytest.mark.repeat(portable=True)
 def test_a_name_that_is_not_utf8_is_reported_and_can_be_ignored():
     def run(*options):
         worker = shlex.join(command(r"open(b'caf\xe9.txt', 'w')"))

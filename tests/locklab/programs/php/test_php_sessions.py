@@ -36,7 +36,6 @@ def explore(folder, worker, *options, setup=SAVE):
     return result.returncode, " ".join((result.stdout + result.stderr).split())
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("seed", ["0", "none"])
 def test_new_sessions_pass_and_are_removed(tmp_path, seed):
     code, report = explore(tmp_path, "session_start(); session_regenerate_id();", "--seed", seed)
@@ -44,7 +43,6 @@ def test_new_sessions_pass_and_are_removed(tmp_path, seed):
     assert not list(tmp_path.glob("sessions/*"))
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("setup", "worker", "remaining"),
     [
@@ -61,7 +59,6 @@ def test_a_shared_session_is_undecided(tmp_path, setup, worker, remaining):
     assert len(list(tmp_path.glob("sessions/*"))) == remaining
 
 
-@pytest.mark.repeat
 def test_programs_with_the_same_seed_get_different_ids(tmp_path):
     (tmp_path / "sessions").mkdir()
     (tmp_path / "worker.php").write_text(HEADER + SAVE + "$redis->incr('n');")
@@ -69,7 +66,6 @@ def test_programs_with_the_same_seed_get_different_ids(tmp_path):
         assert "A returned" in str(replay(worker, "A B"))
 
 
-@pytest.mark.repeat
 def test_leftover_files_are_kept_and_the_error_names_the_option(tmp_path):
     leave = "for ($i = 0; $i < 4; $i++) touch(session_save_path() . '/' . session_create_id());"
     explore(tmp_path, "", "--ignore-file", f"{tmp_path}/sessions/*", setup=leave + "exit(1);")

@@ -21,7 +21,6 @@ $redis->mset(['loaded' => $loaded, 'cached' => count($cached)]);
 """
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("start", "real_time"), [("2002-01-01", False), ("2037-01-01", False), (None, True)]
 )

@@ -113,7 +113,6 @@ def test_an_entry_with_another_tag_version_is_only_a_doubt(flags, prices, verdic
     assert explore(worker, check=serializable, pauses=0).verdict == verdict
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("current-php", "virtual-time")
 @pytest.mark.parametrize(
     ("other", "verdict"), [("GET /", "holds within bounds"), ("POST /", "violated")]

@@ -12,7 +12,6 @@ HANDLED = "set_exception_handler(function ($error) { %s }); throw new DomainExce
 UNCAUGHT = "raised ExitCode: 0, but its exception handler received an uncaught DomainException"
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("code", "ending"),
     [

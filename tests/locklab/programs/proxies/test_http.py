@@ -44,7 +44,6 @@ def services(*names):
     return stubs, lambda lab: [setattr(lab.shared, *item) for item in stubs.items()]
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("php", "laravel", "curl")
 @pytest.mark.parametrize("client", CLIENTS)
 def test_retry_after_a_lost_reply_repeats_the_effect(client):
@@ -71,7 +70,7 @@ def test_lost_request_takes_effect_only_when_it_arrives(php):
 @pytest.mark.parametrize(
     ("call", "verdict"),
     [
-        pytest.param("post('k') or post('k')", "holds within bounds", marks=pytest.mark.repeat),
+        ("post('k') or post('k')", "holds within bounds"),
         ("post('', uniqid())", "violated"),
     ],
 )

@@ -39,7 +39,6 @@ def explored(typed, php, tmp_path):  # noqa: F811
     return run
 
 
-@pytest.mark.repeat
 def test_read_modify_write_loses_an_update_without_a_lock(explored):
     output, code = explored(READ_THEN_WRITE % "", "--trace")
     assert "violated in 4 of 6 schedules" in output and code == 1
@@ -56,14 +55,13 @@ def replies(code, schedule):
     return json.loads(found.value)
 
 
-@pytest.mark.repeat
 def test_unicode_is_accepted_as_a_name_of_utf8(explored):
     output, code = explored(f"""$db->exec("SET client_encoding TO 'UNICODE'"); {LOCKED}""")
     assert code == 0, output
 
 
-@pytest.mark.slow(portable=True)
-@pytest.mark.parametrize("binary", [pytest.param(False, marks=pytest.mark.repeat), True])
+@pytest.mark.slow
+@pytest.mark.parametrize("binary", [False, True])
 def test_values_round_trip_in_binary_and_text_format(binary):
     code = f"""
 db.autocommit = True
@@ -105,14 +103,12 @@ said = db.execute("SELECT at, now(), statement_timestamp(), CURRENT_DATE FROM lo
     assert replies(code, "A A t A A") == [began, began, later, "2026-01-01"]
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_the_clock_is_virtual_in_a_query_without_a_table():
     code = 'said = db.execute("SELECT now()").fetchone()'
     assert replies(code, "A A A") == ["2026-01-01 00:00:00+00:00"]
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(("move", "left"), [("A?", 70), ("A~", 100), ("A!", 100)])
 def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
     worker = php(LOCKED, PDO, database="db")
@@ -140,7 +136,6 @@ def test_unmodelled_sql_is_undecided_with_a_reason(explored, code, why):
     assert "the search gave up" not in output
 
 
-@pytest.mark.repeat
 def test_a_mysql_client_on_postgresql_is_diagnosed(explored, monkeypatch):
     monkeypatch.setattr(controller, "BLOCK_TIMEOUT_S", 0.5)
     output, code = explored('new PDO("mysql:host=127.0.0.1;port=" . getenv("DB_PORT"));')
@@ -186,7 +181,6 @@ except psycopg.errors.DivisionByZero:
     assert replies(code, "A " * 11) == ["kept", 100, True]
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "setting", "steps"),

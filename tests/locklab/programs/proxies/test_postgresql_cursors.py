@@ -87,7 +87,7 @@ def test_what_depends_on_lazy_evaluation_is_refused(send, script, reason):
         send(refused)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_a_race_behind_a_named_cursor_of_psycopg_is_found():
     code = """
 import os, psycopg

@@ -34,7 +34,6 @@ def commands(trace):
     return [step.command for step in trace.steps]
 
 
-@pytest.mark.repeat
 def test_a_php_worker_has_the_same_schedules_as_its_python_version(php):
     bounds = {"check": money_is_right, "workers": "ABC", "setup": account}
     script, function = (explore(worker, **bounds) for worker in (php(WITHDRAW), withdrawal()))

@@ -52,7 +52,6 @@ def test_commands_on_two_connections_at_once(php, other, reason):
     assert (cause and cause.reason) == reason
 
 
-@pytest.mark.sample(2)
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize(
     ("key", "value", "verdict", "message"),
@@ -110,7 +109,6 @@ if not OVERLAPS: call(second, b"INCR", b"b")
 """
 
 
-@pytest.mark.sample(1)
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize("overlaps", [True, False], ids=["overlap", "warm-up"])
 def test_a_handshake_does_not_hide_an_overlap(tmp_path, overlaps):

@@ -50,7 +50,6 @@ def explored(typed, php, tmp_path):  # noqa: F811
     return run
 
 
-@pytest.mark.repeat
 def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php):  # noqa: F811
     (_, tables), (_, worker), (_, line), (_, broken), (_, repaired), (_, holds) = PAGE[:6]
     (tmp_path / "schema.sql").write_text(tables)
@@ -70,7 +69,6 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
     assert code == 0, output
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
     output, code = explored(READ_THEN_WRITE % "", "--trace", prelude=prelude)
@@ -83,7 +81,6 @@ def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
     assert "no failing schedule among 24 " in output and code == 0
 
 
-@pytest.mark.repeat
 def test_a_statement_that_reads_the_clock_can_block_on_a_row_lock(explored):
     """The server acknowledges the clock setting at once, but the statement waits for the row."""
     code = """$db->beginTransaction();
@@ -207,7 +204,6 @@ $left = $db->query("{LOOK}")->fetch_row()[0] - 30;
 """
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(("level", "exit_code"), [("REPEATABLE READ", 1), ("READ COMMITTED", 0)])
 def test_a_session_honours_its_isolation_level_with_autocommit_off(explored, level, exit_code):
     """Only at READ COMMITTED does the second SELECT see what was committed since the first."""
@@ -237,7 +233,6 @@ $db->query("SELECT RELEASE_LOCK('stock')");
 """
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_a_named_lock_wait_times_out(explored, prelude):
     output, code = explored(NAMED, prelude=prelude)
@@ -257,7 +252,6 @@ if ($mine && $redis->get("lock") === $token) $redis->del("lock");
 """
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_one_schedule_combines_redis_sql_and_time(explored, tmp_path, prelude):
     """The token differs in each run, both in Redis and in the rows that the worker reads back."""
@@ -296,7 +290,6 @@ def test_a_lease_on_the_database_clock_expires_during_a_pause(explored, tmp_path
     assert "no failing schedule among" in output and code == 0, output
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(("move", "left"), [("A?", 70), ("A~", 100), ("A!", 100)])
 def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
     worker = php(LOCKED, PDO, database="db")
@@ -422,7 +415,6 @@ MISSING = (
 )
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 @pytest.mark.parametrize(
     ("statements", "level"),

@@ -128,7 +128,6 @@ class TestWithPhp:
             result = pool.submit(assert_holds, worker, set={"voucher": 1}).result()
         assert result.verdict == "holds within bounds"
 
-    @pytest.mark.sample(1)
     @pytest.mark.parametrize("mode", [[], ["--dry-run"]])
     def test_a_missing_login_is_an_error(self, run, mode):
         code, output = run(

@@ -13,8 +13,6 @@ import pytest
 
 from tests.project.source import ROOT
 
-pytestmark = pytest.mark.repeat
-
 SCHEMA = """
 CREATE TABLE users (id INT PRIMARY KEY, email VARCHAR(40), password TEXT, remember_token TEXT);
 INSERT INTO users VALUES (1, 'ana', 'unused', NULL), (2, 'ben', 'unused', NULL);

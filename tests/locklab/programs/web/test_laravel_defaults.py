@@ -170,7 +170,6 @@ def test_sessions_in_a_cookie_are_refused(shop, monkeypatch):
         chosen()
 
 
-@pytest.mark.repeat
 def test_error_pages_are_those_of_production_unless_debugging_is_requested(shop, monkeypatch):
     (shop / ".env").write_text("APP_DEBUG=true\n", "utf-8")
     edit(shop / "config/app.php", "return [", "return ['debug' => env('APP_DEBUG'),")
@@ -248,7 +247,6 @@ def test_each_route_gets_the_login_that_its_guard_accepts(shop):
     assert {path: path.read_bytes() for path in files} == files
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("words", "variables", "message"),
     [
@@ -273,7 +271,6 @@ def test_a_check_that_cannot_work_says_what_to_change(words, variables, message,
     assert exit_code == 3 and re.search(message, report), report
 
 
-@pytest.mark.repeat
 def test_a_cache_in_files_is_named_after_the_serial_runs(shop):
     exit_code, report = explore("POST /settings", "--json", CACHE_STORE="file")
     assert int(re.findall(r'"program_runs": (\d+)', report)[0]) < 12, report
@@ -282,7 +279,6 @@ def test_a_cache_in_files_is_named_after_the_serial_runs(shop):
     )
 
 
-@pytest.mark.repeat
 def test_file_sessions_work_with_separate_logins(shop):
     exit_code, report = explore(
         REDEEM, "--as=A=1", "--as=B=2", SESSION_DRIVER="file", CACHE_STORE="file"
@@ -348,7 +344,6 @@ def test_artisan_is_forced_only_if_it_can_reach_no_real_database():
         assert commands(dialect="mysql", **options) == commands() == ["php artisan migrate"]
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("file", "code", "advice"),
     [

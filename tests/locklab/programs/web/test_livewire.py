@@ -166,7 +166,6 @@ def test_a_double_click_that_works_twice_does_not_pass():
         check("LIVEWIRE /gifts row[1].add(1)", before="AB=GET /gifts")
 
 
-@pytest.mark.sample(2)
 @slow
 @pytest.mark.parametrize(
     ("text", "message"),

@@ -38,7 +38,6 @@ def queries(*statements):
     return "".join(f'$db->query("{sql}")->fetchAll();' for sql in statements)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "server", [pytest.param(name, marks=pytest.mark.needs(name)) for name in SERVERS]
 )

@@ -149,7 +149,6 @@ def test_a_refusal_passes_although_it_overwrites_the_flash_message(laravel):
 LOG_IN = "session()->migrate(true); session(['user' => %s]); return redirect('/account');"
 
 
-@pytest.mark.repeat
 def test_a_login_may_replace_the_winners_session(laravel):
     laravel(f"if (!locked(add(...))) return back()->withErrors('Please wait.'); {LOG_IN % 1}")
     report = check()
@@ -162,7 +161,6 @@ def test_the_session_that_a_login_starts_is_compared(laravel):
     assert report.startswith("FAILED"), report
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_session_that_is_saved_unchanged_does_not_expire_during_a_pause(laravel):
     laravel("Redis::set('coupon', session('coupon', 'none')); return 'Saved';", store="database")
@@ -171,7 +169,6 @@ def test_a_session_that_is_saved_unchanged_does_not_expire_during_a_pause(larave
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.repeat
 def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path):
     laravel("return locked(add(...));", store="database")
     (tmp_path / "config").mkdir()
@@ -183,7 +180,6 @@ def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path):
     assert "delete from `sessions`" not in report and "where `expiration`" not in report, report
 
 
-@pytest.mark.repeat
 def test_a_flash_message_that_may_claim_success_needs_an_option(laravel):
     laravel(LOCKED)
     doubt = check(before=DOUBLE_CLICK)
@@ -209,7 +205,6 @@ def test_one_serial_run_must_explain_the_data_and_the_flash_messages(laravel):
     assert "with 'status: Opened.' in its session, but would have got 'status: Taken" in check()
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("options", [(), (OPTION,)])
 def test_an_outdated_flash_message_may_not_survive(laravel, options):
     laravel("return back()->with('status', Redis::incr('clicks') % 2 ? 'On.' : 'Off.');")
@@ -217,7 +212,6 @@ def test_an_outdated_flash_message_may_not_survive(laravel, options):
     assert report.startswith("FAILED") and '"On.";}"; at the end' in report, report
 
 
-@pytest.mark.repeat
 def test_the_winners_message_may_survive_and_both_may_make_the_same_change(laravel):
     sent = "session()->pull('coupon') && Redis::setnx('order', 1)"
     laravel(f"return {sent} ? back()->with('status', 'Sent.') : back()->withErrors('Too late.');")
@@ -233,7 +227,6 @@ def test_another_page_may_not_erase_a_message_that_symfony_would_keep(tmp_path, 
     assert report.startswith(("FAILED", "UNDECIDED")) and "Done: /ping" in report, report
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_user_with_a_database_session_is_still_logged_in_on_the_next_day(laravel):
     route = "abort_unless(session('coupon'), 401); $isDue = time() > START + 86400;"
@@ -243,7 +236,6 @@ def test_a_user_with_a_database_session_is_still_logged_in_on_the_next_day(larav
     assert report.startswith("FAILED: laravel-database-total is 10"), report
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel):
     route = "Redis::set('key', $key = Str::random(40)); session(['key' => $key]); return 'Done';"
@@ -252,21 +244,18 @@ def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel):
     assert report.startswith(("FAILED", "UNDECIDED")) and '"key"' in report, report
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("options", [(), (OPTION,)])
 def test_a_lost_update_is_blamed_on_the_applications_data(laravel, options):
     laravel("return add();")
     assert check(*options).startswith("FAILED: laravel-database-total is 10")
 
 
-@pytest.mark.repeat
 def test_the_headline_names_the_data_although_the_session_differs_too(laravel):
     spend = "Redis::incrby('total', session()->pull('coupon') ? 10 : 0);"
     laravel(f"{spend} return back()->with('total', Redis::get('total'));")
     assert check(before="AB=GET /form").startswith("FAILED: laravel-database-total is 20")
 
 
-@pytest.mark.repeat
 def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
     laravel(LOCKED, limit="60,1")
     report = check(OPTION, pauses=1)
@@ -274,7 +263,6 @@ def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
     assert "Left out: the session and the count of `throttle`." in report
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "loser",
     ["back()", "redirect('/elsewhere')", "redirect('/elsewhere')->with('status', 'Added.')"],
@@ -284,7 +272,6 @@ def test_a_loser_that_does_not_say_so_is_not_excused(laravel, loser):
     assert "Reason: work_missing" in check(OPTION)
 
 
-@pytest.mark.repeat
 def test_without_the_option_missing_work_is_not_blamed_on_the_middleware_alone(laravel):
     laravel("return locked(add(...)) ?: back()->with('status', 'Added.');")
     report = check()
@@ -299,13 +286,11 @@ def test_a_loser_may_not_spend_what_is_in_its_session(laravel):
     assert check(OPTION, "--ignore=sessions").startswith(SESSION)
 
 
-@pytest.mark.repeat
 def test_a_wrong_value_in_a_private_session_is_shown(laravel):
     laravel("Redis::incr('orders'); session(['order' => Redis::get('orders')]); return 'Done';")
     assert "with 'order=2' in its session, but would have got 'order=1'" in check(OPTION)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("settings", ["", "'session.encrypt' => true,"])
 def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, settings):
     laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}", settings=settings)
@@ -315,19 +300,16 @@ def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, setting
     assert settings or report.startswith("FAILED")
 
 
-@pytest.mark.repeat
 def test_without_the_option_a_cart_is_not_excused_by_the_throttle(laravel):
     laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}", limit="60,1")
     assert check(before="AB=GET /form").startswith("FAILED")
 
 
-@pytest.mark.repeat
 def test_a_lost_cart_fails_although_the_response_shows_it_too(laravel):
     laravel("session()->push('cart', 'tea'); return ['items' => count(session('cart'))];")
     assert check(before=DOUBLE_CLICK).startswith("FAILED")
 
 
-@pytest.mark.repeat
 def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
     route = "session('paid') || Redis::incr('total'); return back()->with('paid', true);"
     laravel(route, limit="60,1")
@@ -341,14 +323,12 @@ def test_a_limit_that_is_reached_stays_in_the_search(laravel):
     assert check().startswith("FAILED")
 
 
-@pytest.mark.repeat
 def test_the_option_says_why_a_limit_stays(laravel):
     laravel(ATOMIC, limit="1,1")
     report = check(OPTION)
     assert report.startswith("FAILED") and "because B reaches its limit" in report, report
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "store", ["redis", pytest.param("database", marks=pytest.mark.needs("mariadb"))]
 )
@@ -361,14 +341,12 @@ def test_the_applications_own_limiter_still_fails(laravel, store):
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.repeat
 def test_state_in_the_database_may_expire_during_a_pause(laravel):
     laravel(ATOMIC, limit="60,1", store="database", counts_the_form=True)
     assert check(OPTION, *DATABASE, "--deadline=61000", pauses=1).startswith(BOTH)
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.repeat
 def test_a_lock_beside_the_throttle_in_the_database_passes(laravel):
     route = "Cache::get('settings'); return locked(add(...)) ?: abort(409);"
     laravel(route, limit="60,1", store="database")
@@ -376,21 +354,18 @@ def test_a_lock_beside_the_throttle_in_the_database_passes(laravel):
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.repeat
 def test_a_database_that_holds_only_the_sessions_was_used(laravel):
     laravel(ATOMIC, store="database")
     assert check(OPTION, *DATABASE).startswith(SESSION)
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.repeat
 def test_a_throttle_with_short_keys_in_the_database_stays(laravel):
     unhashed = "Illuminate\\Routing\\Middleware\\ThrottleRequests::shouldHashKeys(false);"
     laravel(ATOMIC, "60,1", "database", settings="'cache.prefix' => '',", boot=unhashed)
     assert "because its keys are too short" in check(OPTION, *DATABASE)
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -400,7 +375,6 @@ def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch):
     assert not report.startswith("FAILED") and "because A locks its row" in report, report
 
 
-@pytest.mark.repeat
 def test_a_request_without_middleware_costs_no_extra_runs(laravel):
     laravel("return add();", settings="'session.driver' => 'array',")
     worker = request("app.php", "GET /add")
@@ -410,7 +384,6 @@ def test_a_request_without_middleware_costs_no_extra_runs(laravel):
     assert not middleware_steps
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("route", "obstacle"),
     [
@@ -430,7 +403,6 @@ def test_a_use_of_the_session_that_only_a_race_reaches_is_a_doubt(laravel):
     assert "in a way that no serial run does" in check(OPTION)
 
 
-@pytest.mark.repeat
 def test_a_search_that_gives_up_prints_the_option(laravel):
     laravel(ATOMIC, limit="60,1", middleware="fn ($each) => $each->throttleWithRedis()")
     report = check("--moves=3")
@@ -438,7 +410,6 @@ def test_a_search_that_gives_up_prints_the_option(laravel):
     assert OPTION + " leaves" not in check("--moves=1", OPTION)
 
 
-@pytest.mark.repeat
 def test_the_lock_check_and_the_json_name_what_was_left_out(laravel):
     laravel(LOCKED, limit="60,1")
     report = check(OPTION, "--check=correct-lock")
@@ -446,7 +417,6 @@ def test_the_lock_check_and_the_json_name_what_was_left_out(laravel):
     assert json.loads(check(OPTION, "--json"))["private_middleware"] == ["session", "throttle"]
 
 
-@pytest.mark.repeat
 def test_python_has_the_same_option_and_replays_with_it(laravel):
     laravel("return add();", limit="60,60", settings="'session.driver' => 'array',")
     worker = request("app.php", "GET /add")

@@ -12,7 +12,7 @@ from locklab.stores import sqlite
 from locklab.web.responses.response import Response
 from locklab.web.responses.summary import compare_responses
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 OK, USED = Response(200, body="welcome"), Response(403, body="used")
 
@@ -116,7 +116,6 @@ def test_ignoring_the_output_leaves_only_the_status():
     assert search(racy_redemption(home, Response(403, output="ignore"))).verdict == "violated"
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("status", [409, 423, 429, 503])
 def test_a_request_that_is_refused_a_lock_may_give_up(status):
     result = search(locked_increment(OK, Response(status)))
@@ -202,7 +201,6 @@ def test_a_duplicate_key_must_be_answered_with_a_refusal(status, verdict):
         assert "The unique index has rejected the second write." in report
 
 
-@pytest.mark.repeat
 def test_the_session_of_a_request_that_gave_up_is_no_violation():
     worker = locked_increment(OK, Response(409), before=save_session)
     assert search(worker).cause.retry_with == {"ignore": ("sessions",)}
@@ -223,7 +221,6 @@ def test_another_body_is_not_left_out_silently(output, verdict):
     assert search(worker).verdict == verdict
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("response", "advice"),
     [

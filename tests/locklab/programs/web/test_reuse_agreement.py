@@ -9,7 +9,7 @@ import pytest
 
 from tests.project.source import ROOT
 
-pytestmark = [pytest.mark.repeat, pytest.mark.needs("virtual-time")]
+pytestmark = pytest.mark.needs("virtual-time")
 
 PRELUDE = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS_PORT'));"
 INCREMENT = "$r->set('n', $r->get('n') + 1);"

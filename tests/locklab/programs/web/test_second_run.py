@@ -5,7 +5,6 @@ from pathlib import Path
 import pytest
 
 from locklab.__main__ import main
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("php", "virtual-time")
 
@@ -56,7 +55,6 @@ def test_a_repeated_email_counts_although_its_number_differs(check):
     assert report.startswith('UNDECIDED: A double click repeats the email "Receipt 2" to ')
 
 
-@pytest.mark.repeat
 def test_what_is_no_repeated_work_passes(check):
     code = """
     if (!$r->setnx('paid', 1)) {
@@ -87,7 +85,6 @@ def test_only_the_same_put_is_idempotent(check):
     )
 
 
-@pytest.mark.repeat
 def test_a_history_may_be_a_ledger(check):
     report = check(f"{ONCE} $r->rPush('payment_history', 20);", *DOUBLE_CLICK)
     assert report.startswith("UNDECIDED: A double click repeats the change to payment_history.")
@@ -96,7 +93,7 @@ def test_a_history_may_be_a_ledger(check):
 @pytest.mark.parametrize(
     ("arguments", "start"),
     [
-        pytest.param(arguments, start, marks=repeat_unless(is_kept))
+        (arguments, start)
         for is_kept, arguments, start in [
             (True, ["POST /pay Authorization:secret"], REPEATED),
             (False, ["POST /pay?api_token=secret"], REPEATED),
@@ -123,9 +120,7 @@ def test_only_the_same_request_of_one_client_is_a_double_click(check, arguments,
             "INSERT INTO cart VALUES (7, 1, 0) ON DUPLICATE KEY UPDATE n = n + 1",
             "UNDECIDED: A double click repeats the change to cart.n. ",
         ),
-        pytest.param(
-            "UPDATE cart SET tries = tries + n, n = 1", "PASSED", marks=pytest.mark.repeat
-        ),
+        ("UPDATE cart SET tries = tries + n, n = 1", "PASSED"),
     ],
 )
 def test_a_column_counts_if_the_first_click_has_written_it(check, sql, start):
@@ -147,7 +142,6 @@ def test_a_task_that_runs_on_both_servers_is_undecided(check):
     assert "Add onOneServer()" in report and "add --accept repeat:schedule:run." in report
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("second", "start"),
     [
@@ -159,7 +153,6 @@ def test_only_another_scheduler_is_a_second_server(check, second, start):
     assert check(COUNT, "A=php index.php schedule:run", f"B={second}").startswith(start)
 
 
-@pytest.mark.repeat
 def test_the_next_minute_is_another_occasion(check):
     code = f"if ($r->setnx('ran:' . date('H:i'), 1)) {{ {COUNT} }}"
     later = "B=sh -c 'sleep 60; php index.php schedule:run'"

@@ -137,7 +137,6 @@ def test_two_requests_race_and_the_steps_have_the_controllers_lines(folder):
     ]
 
 
-@pytest.mark.repeat
 def test_the_access_log_and_the_port_do_not_keep_a_correct_request_from_holding(folder):
     code = """error_log('port ' . $_SERVER['REMOTE_PORT']); $r->set('host', $_SERVER['HTTP_HOST']);
     http_response_code($r->setnx('used', 1) ? 200 : 403);"""
@@ -179,7 +178,6 @@ def test_on_the_real_clock_another_server_cannot_hold(folder):
     assert "after its response was not checked" in str(result)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("earlier_runs", range(7))
 def test_idle_ticks_are_no_steps_but_a_sleep_between_them_is(folder, monkeypatch, earlier_runs):
     """The clock's jitter depends on the earlier runs, and must not change the sleep's length."""
@@ -190,7 +188,6 @@ def test_idle_ticks_are_no_steps_but_a_sleep_between_them_is(folder, monkeypatch
     assert "350 ms INCR b 1 A returned HTTP 204" in alone(worker, "A t A")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("job", ["asyncio.sleep(0)", "every(1, b'j')"])
 def test_a_timer_that_idle_ticks_hide_is_not_left_out_silently(folder, job):
     worker = ticking(folder, "respond(), await asyncio.sleep(30), await incr(b'a')", job)
@@ -198,14 +195,12 @@ def test_a_timer_that_idle_ticks_hide_is_not_left_out_silently(folder, job):
         alone(worker, "")
 
 
-@pytest.mark.repeat
 def test_a_pause_does_not_start_a_periodic_job(folder):
     worker = ticking(folder, "await incr(b'a'), await incr(b'b'), respond()", "every(30, b'j')")
     assert "A has a periodic job" in alone(worker, "A A")
     assert "INCR j" not in alone(worker, "t A A", deadline=60_000)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(("timeout_s", "seconds_seen"), [(5, 0), (100, 9)])
 def test_a_pause_reaches_the_clock_unless_a_hidden_timeout_would_fire(
     folder, timeout_s, seconds_seen
@@ -219,7 +214,6 @@ def test_a_pause_reaches_the_clock_unless_a_hidden_timeout_would_fire(
     assert (worker.unchecked is not None) == (seconds_seen == 0)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("start", "work", "verdict"),
     [
@@ -265,7 +259,6 @@ def test_a_server_that_only_ticks_has_not_answered(folder, monkeypatch):
         alone(worker, "")
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("code", "message"),
     [
@@ -312,7 +305,6 @@ def server(name, source, command, *marks):
 INSTALLED = pytest.mark.needs("python-servers")
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("source", "command"),
     [

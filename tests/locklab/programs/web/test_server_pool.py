@@ -127,7 +127,6 @@ def test_a_server_that_a_run_has_changed_is_killed(site, code):
     assert run.process.exit_code is not None
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("steps", [None, 1], ids=["finished", "evicted"])
 @pytest.mark.parametrize(
     ("variable", "value", "default"),
@@ -184,7 +183,6 @@ def test_a_server_with_an_unknown_extension_is_not_reused(site, monkeypatch):
     assert not site.reuses()
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "setting", ["ffi.enable=true", "disable_functions=ini_set", "open_basedir=/"]
 )
@@ -358,7 +356,6 @@ def test_a_counterexample_that_needs_a_used_server_is_not_reported(site):
         search(site, code, lambda lab: "it is 0" if lab.redis.get("n") == "0" else None)
 
 
-@pytest.mark.repeat
 def test_a_difference_between_runs_names_the_way_to_turn_reuse_off(site):
     code = """$hits = opcache_get_status(false)['opcache_statistics']['hits'];
         $hits > 1 ? $redis->get('n') : $redis->del('m');"""

@@ -52,7 +52,6 @@ def test_a_request_does_not_stall_past_its_own_timeout_although_it_shows_the_dat
     assert report.startswith("PASSED") and "stalls of over 15 min" in report, report
 
 
-@pytest.mark.repeat
 def test_a_deadline_option_raises_the_limit(check):
     assert check(OWN_TIMEOUT, "--deadline=3601000").startswith(("FAILED", "UNDECIDED"))
 
@@ -63,13 +62,11 @@ def test_a_request_stalls_until_its_lock_of_a_day_expires(check):
     assert report.startswith("FAILED") and "1 day; lock expires" in report, report
 
 
-@pytest.mark.repeat
 def test_a_user_who_is_refused_after_a_deadline_may_still_be_logged_in(check):
     report = check("time() < $redis->get('offer') or refuse(410); $redis->incr('orders');")
     assert report.startswith("PASSED") and "stalls of over" not in report, report
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("grace_s", ["10800", "0"])
 def test_a_deadline_that_changes_only_the_body_is_tried(check, grace_s):
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
@@ -77,14 +74,12 @@ def test_a_deadline_that_changes_only_the_body_is_tried(check, grace_s):
     assert report.startswith("UNDECIDED") and "80 and 100" in report, report
 
 
-@pytest.mark.repeat
 def test_a_price_that_ends_within_the_session_is_not_taken_for_the_time(check):
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
     report = check(PRICE.replace("GRACE", "-86000") + route, "--deadline=401000")
     assert report.startswith("UNDECIDED") and "80 and 100" in report, report
 
 
-@pytest.mark.repeat
 def test_a_login_that_expires_does_not_hide_a_later_deadline(check):
     token = "time() < $redis->get('seen') + 600 or refuse(401);"
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
@@ -92,7 +87,6 @@ def test_a_login_that_expires_does_not_hide_a_later_deadline(check):
     assert report.startswith(("FAILED", "UNDECIDED")) and "1 day" in report, report
 
 
-@pytest.mark.repeat
 def test_work_that_is_due_after_the_sessions_end_is_tried(check):
     read = "$seen = $redis->get('seen'); $redis->incr('visits');"
     bonus = "$redis->set('seen', time()); $redis->incr('bonus');"

@@ -49,7 +49,7 @@ def test_a_pass_lists_encrypted_values_and_files_and_warns_of_ignored_duplicates
     assert "the ignored mail_log has more entries" in text
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(("is_atomic", "verdict"), [(True, "undecided"), (False, "violated")])
 def test_a_replaced_session_is_no_violation_and_hides_none(is_atomic, verdict):
     def setup(lab):

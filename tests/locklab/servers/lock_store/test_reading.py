@@ -147,8 +147,7 @@ def run(*arguments, **environment):
     )
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 def test_the_exit_code_shows_whether_there_are_risks(own_server):
     done = run(own_server.url)
     assert (done.returncode, done.stderr) == (1, "")

@@ -61,7 +61,6 @@ def run(workspace, sql):
     assert not backend.reply().startswith(b"-")
 
 
-@pytest.mark.sample(4)
 @pytest.mark.parametrize(
     "sql",
     [

@@ -67,13 +67,11 @@ def compared(rng, count, most, level, snapshot_isolation=False):
     return schedules
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("level", LEVELS)
 def test_counts_and_final_states_match_runs_from_scratch(level):
     assert compared(random.Random(7), 6, 2, level) > 50
 
 
-@pytest.mark.repeat
 @pytest.mark.mariadb_only
 @pytest.mark.parametrize("level", [*LEVELS, "SERIALIZABLE", "READ UNCOMMITTED"])
 def test_they_also_match_with_snapshot_isolation(level):

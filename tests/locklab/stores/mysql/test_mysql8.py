@@ -13,7 +13,6 @@ from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.dump import dump_database, source_dialect
 from locklab.stores.mysql.resource import mariadb_or_mysql
 from locklab.stores.mysql.server import URL, mysql_server, start_private_server
-from tests import reruns
 from tests.locklab.stores.user_server import exit_handlers
 
 pytestmark = [pytest.mark.server, pytest.mark.needs("mysql", "mariadb")]
@@ -99,9 +98,7 @@ def test_a_wait_names_the_lock_and_its_holder(held, requested, lock):
 
 
 @pytest.mark.parametrize("product", [mysql, mariadb])
-@pytest.mark.parametrize(
-    ("busy_reads", "row"), [(7, "t 1"), pytest.param(10**6, "a row of t", marks=pytest.mark.repeat)]
-)
+@pytest.mark.parametrize(("busy_reads", "row"), [(7, "t 1"), (10**6, "a row of t")])
 def test_a_row_that_innodb_omits_is_read_again(monkeypatch, product, busy_reads, row):
     run_sql, reads = Backend.run_sql, itertools.count(1)
 
@@ -161,9 +158,3 @@ def test_a_users_server_is_detected_copied_and_reports_shared_locks(monkeypatch)
     with exit_handlers(monkeypatch, tables):
         assert "A unlocks t 1" in trace_of_waits(WRITE, SHARE)
     server.process.kill()
-
-
-@pytest.mark.repeat
-@pytest.mark.timeout(reruns.TIMEOUT_S)
-def test_the_store_tests_pass_on_mysql():
-    reruns.rerun("--on-mysql", "tests/locklab/stores")

@@ -122,7 +122,6 @@ def behind_utc(admin):
     admin("SET GLOBAL time_zone = DEFAULT")
 
 
-@pytest.mark.sample(1)
 @each_account
 def test_the_clock_agrees_with_python_in_any_time_zone(log_in, grants, behind_utc, monkeypatch):
     log_in(*grants)
@@ -153,7 +152,6 @@ def test_a_program_keeps_the_servers_time_zone(log_in, behind_utc, tmp_path):
         )
 
 
-@pytest.mark.sample(1)
 @each_account
 def test_a_lost_update_is_found(log_in, grants):
     log_in(*grants)
@@ -194,7 +192,6 @@ def test_a_python_worker_cannot_reach_outside(log_in, grants):
     assert "not allowed" in outcome(mariadb(*TABLES), "ALTER USER USER() IDENTIFIED BY 'changed'")
 
 
-@pytest.mark.sample(1)
 @each_account
 def test_an_external_program_cannot_reach_outside(log_in, grants, tmp_path):
     log_in(*grants)
@@ -225,7 +222,6 @@ def test_dumped_views_and_password_columns_load(log_in, grants):
     assert "denied" not in outcome(resource, "SELECT * FROM v")
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "grant", ["ALL ON shop.*", "UPDATE (id) ON shop.item", "ALL ON *.*", "FILE ON *.*", "writer"]
 )
@@ -275,7 +271,6 @@ def test_with_a_binary_log_only_the_minimal_account_needs_a_setting(log_in, admi
     assert outcome(mariadb(*TABLES), NEEDS_TRIGGER) == "holds within bounds"
 
 
-@pytest.mark.repeat
 @each_account
 def test_the_next_run_removes_what_a_killed_one_left_but_nothing_in_use(log_in, admin, grants):
     log_in(*grants)
@@ -334,7 +329,6 @@ def test_stored_code_loads_but_never_runs(log_in):
         mariadb(*TABLES, *code, "DELETE FROM account").store()
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(("dialect", "switch"), [(None, "on"), ("mysql", "off")])
 def test_only_the_command_keeps_the_servers_isolation(log_in, admin, dialect, switch):
     def settings(database):
@@ -350,7 +344,6 @@ def test_only_the_command_keeps_the_servers_isolation(log_in, admin, dialect, sw
     assert fixed == "REPEATABLE READ, innodb_snapshot_isolation off"
 
 
-@pytest.mark.repeat
 @each_account
 def test_recovering_from_an_interrupt_leaves_other_sessions_alone(log_in, grants):
     log_in(*grants, "SET GLOBAL log_bin_trust_function_creators = 1")
@@ -359,7 +352,6 @@ def test_recovering_from_an_interrupt_leaves_other_sessions_alone(log_in, grants
         assert bystander.run_sql("SELECT 1") == [((1,),)]
 
 
-@pytest.mark.repeat
 def test_several_workers_can_wait_for_one_row(log_in):
     log_in(*MINIMAL)
     assert search(mariadb(*TABLES), withdraw_locked, "ABC").verdict == "holds within bounds"

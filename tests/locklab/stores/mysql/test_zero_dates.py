@@ -51,7 +51,6 @@ def test_a_load_looks_for_zero_dates_once(monkeypatch):
     assert len(examined) == 1
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize(
     "product",
     [

@@ -5,7 +5,7 @@ import pytest
 from locklab import explore
 from locklab.stores.postgresql.booleans import Booleans
 from locklab.stores.sql_commands import command, encode_error
-from tests.locklab.stores.everyday import PGLITE, PGLITE_REPEAT, POSTGRES, declaring, on, run
+from tests.locklab.stores.everyday import PGLITE, POSTGRES, declaring, on, run
 
 TABLES = (
     "CREATE TABLE t (id SERIAL PRIMARY KEY, n INT, flag BOOLEAN, note TEXT, data JSONB)",
@@ -40,7 +40,7 @@ def test_a_boolean_keeps_its_type_and_its_errors_elsewhere(database):
     assert repr(run(database, body, TABLES)) == repr([(True, True, True, "true", "true")])
 
 
-@on(POSTGRES, PGLITE_REPEAT)
+@on(POSTGRES, PGLITE)
 def test_a_race_on_a_numeric_flag_is_found_and_its_fix_passes(database):
     def claim(clause):
         def worker(me):

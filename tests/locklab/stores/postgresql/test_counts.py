@@ -54,7 +54,7 @@ def program(rng, *, transaction):
     return [("begin",), *some, rng.choice([("commit",), ("rollback",)])] if transaction else some
 
 
-@pytest.mark.repeat(portable=True)
+@pytest.mark.slow
 def test_counts_with_row_locks_match_the_reference_model():
     rng, seen = random.Random(3), Counter()
     deadlock = [

@@ -229,8 +229,7 @@ def bank(lab):
     lab.shared.bank = postgres(*TABLES)
 
 
-@pytest.mark.sample(8)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SCENES)
 def test_replies_match_a_direct_connection(name):
     scene, expected = SCENES[name]

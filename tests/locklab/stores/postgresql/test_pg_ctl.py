@@ -23,7 +23,7 @@ pytestmark = [
     pytest.mark.server,
     pytest.mark.needs("postgresql"),
     pytest.mark.skipif(sys.platform == "win32", reason="it simulates Windows with Unix scripts"),
-    pytest.mark.slow(portable=True),
+    pytest.mark.slow,
 ]
 PRELUDE = """
 import os, pathlib
@@ -63,7 +63,6 @@ def run(code: str, programs: Path) -> AbstractContextManager[subprocess.Popen[st
     return python_running(PRELUDE + code, **variables)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("ending", "is_killed"),
     [
@@ -84,7 +83,6 @@ def test_the_server_runs_and_is_not_left_behind(
     wait_until(lambda: not alive(int(pid)) and not Path(data).exists())
 
 
-@pytest.mark.repeat(portable=True)
 def test_a_failed_start_quotes_the_server(programs: Path) -> None:
     with run(f"server._SETTINGS['fsync'] = 'maybe'{START}", programs) as python:
         message = python.communicate()[1].splitlines()[-1]

@@ -130,8 +130,7 @@ def test_a_load_error_gives_its_cause(script, error):
         shop(script).store()
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("preamble", "outcomes"),
     [

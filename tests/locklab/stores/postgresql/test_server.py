@@ -22,7 +22,7 @@ pytestmark = [
     pytest.mark.server,
     pytest.mark.needs("postgresql"),
     pytest.mark.skipif(sys.platform == "win32", reason="signals as on Unix"),
-    pytest.mark.slow(portable=True),
+    pytest.mark.slow,
 ]
 
 TABLE = "CREATE TABLE t (x INTEGER PRIMARY KEY)"

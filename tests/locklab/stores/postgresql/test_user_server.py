@@ -34,7 +34,7 @@ pytestmark = [
     pytest.mark.server,
     pytest.mark.needs("postgresql"),
     pytest.mark.skipif(sys.platform == "win32", reason="uses Unix sockets and signals"),
-    pytest.mark.slow(portable=True),
+    pytest.mark.slow,
 ]
 
 APPLICATION = "ALTER TABLE sales.item OWNER TO me"
@@ -99,7 +99,6 @@ def log_in(server, admin, monkeypatch):
     assert snapshot(admin) == before
 
 
-@pytest.mark.repeat
 @each_role
 def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
     log_in(ROLES[role])
@@ -109,7 +108,6 @@ def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
         assert (report.violating, report.schedules) == case.violation_counts
 
 
-@pytest.mark.repeat(portable=True)
 def test_only_several_waiters_for_one_row_make_a_pass_undecided(log_in):
     def lock_both(me):
         me.shared.db.execute("BEGIN")
@@ -143,13 +141,11 @@ def withdraw_in_a_transaction(me):
     me.shared.db.execute("COMMIT")
 
 
-@pytest.mark.repeat(portable=True)
 def test_a_bug_is_found_although_waiters_race(log_in):
     log_in(ROLES["createdb"])
     assert search(postgres(*TABLES), withdraw_in_a_transaction, "ABC").verdict == "violated"
 
 
-@pytest.mark.repeat
 def test_a_failure_that_another_winner_does_not_repeat_is_undecided(log_in, monkeypatch):
     def differs(*_):
         raise NondeterminismError("The second time, C got the row.")
@@ -160,7 +156,6 @@ def test_a_failure_that_another_winner_does_not_repeat_is_undecided(log_in, monk
     assert f"Unset {servers.URL}" in report.undecided
 
 
-@pytest.mark.sample(1)
 @each_role
 def test_ordinary_schema_statements_load(log_in, role):
     log_in(ROLES[role])
@@ -222,7 +217,6 @@ def test_a_python_worker_cannot_reach_outside(log_in, role):
         assert error in outcome(postgres(*TABLES), sql)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("role", ["superuser", "createdb"])
 def test_an_external_program_cannot_reach_outside(log_in, role):
@@ -283,7 +277,6 @@ def test_a_missing_privilege_is_reported(log_in):
         postgres(*TABLES).store()
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("role", ["createrole", "minimal"])
 def test_the_next_run_removes_what_a_killed_one_left_but_nothing_in_use(log_in, admin, role):
     log_in(ROLES[role])
@@ -328,7 +321,6 @@ def test_copy_and_functions_are_confined(log_in, role):
             load(script)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("role", ["superuser", "minimal"])
 def test_the_clock_agrees_with_python_in_any_time_zone(log_in, role, monkeypatch):
     monkeypatch.setenv("PGTZ", "America/New_York")  # like a server's default, for every connection

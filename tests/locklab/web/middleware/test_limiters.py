@@ -10,7 +10,6 @@ from locklab.stores import sqlite
 from locklab.web.responses.response import Response
 
 ACCEPT = ("burst:tries",)
-VARIANT = pytest.mark.repeat(portable=True)
 
 
 class RedisCache:
@@ -51,7 +50,8 @@ class DatabaseCache:
 
 
 @pytest.fixture(
-    params=[RedisCache, pytest.param(DatabaseCache, marks=VARIANT)], ids=["redis", "database"]
+    params=[RedisCache, pytest.param(DatabaseCache, marks=pytest.mark.slow)],
+    ids=["redis", "database"],
 )
 def check(request):
     def setup(lab):
@@ -107,8 +107,8 @@ def sell_if_first(me, cache):
     "route",
     [
         limited(10, sell),
-        pytest.param(sell_after_a_check, marks=VARIANT),
-        pytest.param(sell_if_first, marks=VARIANT),
+        pytest.param(sell_after_a_check, marks=pytest.mark.slow),
+        pytest.param(sell_if_first, marks=pytest.mark.slow),
     ],
 )
 def test_another_count_passes_with_the_printed_option(check, route):
@@ -124,7 +124,7 @@ def sell_into_a_cart(me, cache):
     return sell(me, cache)
 
 
-@VARIANT
+@pytest.mark.slow
 def test_one_report_has_the_options_for_a_count_and_for_a_row(check):
     route = limited(10, sell_into_a_cart)
     options = dismissals(check(route, accept=()).doubts)

@@ -134,7 +134,7 @@ def add_and_mark(me):
     "work, verdict",
     [
         (add, HOLDS),
-        pytest.param(add_and_mark, HOLDS, marks=pytest.mark.repeat(portable=True)),
+        pytest.param(add_and_mark, HOLDS, marks=pytest.mark.slow),
         (read_and_write, VIOLATED),
     ],
 )
@@ -224,7 +224,7 @@ def test_a_doubt_names_the_keys_of_an_encoded_session():
         pytest.param(
             with_session(refused=flash, before=throttle),
             "withErrors(), and its count",
-            marks=pytest.mark.repeat(portable=True),
+            marks=pytest.mark.slow,
         ),
     ],
 )

@@ -13,7 +13,7 @@ from locklab.engine.invariants.serial.outcome.alignment import replacements
 from locklab.stores import sqlite
 from locklab.web.responses.response import Response
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 HOLDS = "holds within bounds"
 
@@ -71,7 +71,6 @@ HIDING_PLACES = {
 }
 
 
-@pytest.mark.sample(5)
 @pytest.mark.parametrize("place", HIDING_PLACES)
 def test_a_number_that_is_read_back_shows_wherever_it_is(place):
     respond, name = HIDING_PLACES[place]

@@ -6,17 +6,15 @@ import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, FRAMEWORKS, base_language
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    is_usual,
-    requirements,
+    in_each_language,
 )
 from tests.lockcourse.checklist.patterns.harness.debit import pass_changes_to_debit
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
-from tests.tiers import repeat_unless
 
 
 def stack(framework, database, *values):
-    marks = requirements(framework, database) + repeat_unless(is_usual(framework, database))
+    marks = in_each_language(framework, database)
     return pytest.param(framework, database, *values, marks=marks)
 
 

@@ -21,7 +21,6 @@ CALLS = {
 }
 
 
-@pytest.mark.sample(4)
 @on(["symfony"])
 @pytest.mark.parametrize("fails, then", [("work", "retry"), ("work", "flush"), ("commit", "retry")])
 @pytest.mark.parametrize("pattern", CALLS)

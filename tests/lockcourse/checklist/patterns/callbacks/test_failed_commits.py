@@ -76,7 +76,6 @@ def test_an_outer_transaction_keeps_its_callbacks(emails_after):
     """) == ["attempt 2", "nested 2", "other connection", "refused", "same connection"]
 
 
-@pytest.mark.repeat
 @pytest.mark.upstream_bug
 def test_laravels_own_retries_keep_the_callbacks_of_a_failed_commit(emails_after):
     assert emails_after("""

@@ -23,9 +23,7 @@ LISTENER = (STEPS / "CloseLostTransaction.php").read_text("utf-8")
 CREDIT = render("idempotent_consumer", "symfony", "mysql")
 SAVE_ORDERS = "work([fn ($message) => saveOrder($message->id)]);"
 ON_MYSQL = pytest.param("mysql", marks=pytest.mark.needs("current-php", "mysql"))
-ON_MARIADB = pytest.param(
-    "mariadb", marks=[pytest.mark.needs("current-php", "mariadb"), pytest.mark.repeat]
-)
+ON_MARIADB = pytest.param("mariadb", marks=pytest.mark.needs("current-php", "mariadb"))
 
 
 class Shop:
@@ -188,7 +186,6 @@ def test_the_resolver_lets_laravel_10_recover_from_error_1020(shop, has_resolver
     assert shop.orders == saved
 
 
-@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "recipe, framework, database, notes",

@@ -106,7 +106,6 @@ def with_application(framework, database, pattern, caplog):
     return run_test
 
 
-@pytest.mark.sample(6)
 @on_each(CALLS)
 def test_the_mailers_result_counts_as_a_success(with_application, pattern):
     def test(app):

@@ -2,7 +2,6 @@
 
 import functools
 import operator
-import os
 import runpy
 import tomllib
 from pathlib import Path
@@ -10,10 +9,9 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist.code import folders
-from lockcourse.checklist.code.folders import LANGUAGES, base_language, code_ids
+from lockcourse.checklist.code.folders import LANGUAGES, base_language
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
-from tests.tiers import repeat_unless
 
 LANGUAGE_NEEDS = {"python": [], "php": ["current-php", "redis"]}
 USUAL_DATABASE = {"python": "postgresql", "php": "mysql"}
@@ -23,11 +21,6 @@ WORKERS = tomllib.loads((Path(__file__).parents[1] / "lock_workers.toml").read_t
 #: Every pytest process needs each listing several times to collect the tests.
 rendered = functools.cache(render)
 languages = functools.cache(folders.languages)
-
-
-def selected_patterns():
-    """Return all patterns and variants, or those in LOCKLAB_PATTERNS, separated by commas."""
-    return os.environ.get("LOCKLAB_PATTERNS", "").replace(",", " ").split() or code_ids()
 
 
 def scenario_file(pattern):
@@ -71,26 +64,24 @@ def stacks(pattern, case=None):
     ]
 
 
-def marks(language, database):
-    return requirements(language, database) + repeat_unless(language not in ADAPTED)
-
-
 def requirements(language, database):
     servers = [] if database in ("", "sqlite") else [database]
-    needs = LANGUAGE_NEEDS[base_language(language)] + servers
-    return [pytest.mark.needs(*needs), pytest.mark.slow] if needs else []
+    programs = LANGUAGE_NEEDS[base_language(language)] + servers
+    return [pytest.mark.needs(*programs), pytest.mark.slow] if programs else []
 
 
-def main_stack(pattern, case):
-    """The stack that is closest to most readers': Laravel's own code or else PHP, on MySQL."""
-    own_languages = languages(pattern)
+def in_each_language(language, database):
+    """The marks of a test that `--full` runs in each language, on one database each."""
+    is_most_readers = (language, database) == ("laravel", "mysql")
+    return [
+        *requirements(language, database),
+        pytest.mark.stack(database, preferred=is_most_readers),
+    ]
 
-    def rank(stack):
-        language, database = stack
-        has_own_code = language in own_languages
-        return has_own_code, database == "mysql", language == "laravel", language == "php"
 
-    return max(stacks(pattern, case), key=rank)
+def in_one_language(language, database):
+    """The marks of a test that `--full` runs on one stack."""
+    return [*requirements(language, database), pytest.mark.stack(language, database)]
 
 
 def is_usual(language, database):
@@ -103,16 +94,6 @@ def is_first_of_its_kind(pattern, case):
     return case is next(one for one in scenario(pattern)["CASES"] if kind(one) == kind(case))
 
 
-def ci_stacks(pattern, case):
-    """Every case runs on its main stack. A variant's first case also runs each other listing."""
-    chosen = {main_stack(pattern, case)}
-    if is_first_of_its_kind(pattern, case):
-        offered = sorted(stacks(pattern, case), key=lambda stack: not is_usual(*stack))
-        for language in languages(pattern):
-            chosen.update([stack for stack in offered if stack[0] == language][:1])
-    return chosen
-
-
 def stack_parameters(pattern):
     """Return the values for `parametrize("language, database", ...)`."""
-    return [pytest.param(*stack, marks=marks(*stack)) for stack in stacks(pattern)]
+    return [pytest.param(*stack, marks=in_each_language(*stack)) for stack in stacks(pattern)]

@@ -156,8 +156,7 @@ PROGRAMS = {
 }
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("allowance", list(chain(*ALLOWANCES)))
 def test_a_verdict_gets_worse_without_the_allowance(allowance, monkeypatch):
     worker, expected, *invariant = PROGRAMS[allowance.__name__]

@@ -85,8 +85,7 @@ OTHERS = {
 }
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("worker", STAMPEDES.values(), ids=STAMPEDES)
 def test_a_stampede_fails_with_the_advice_to_lock(worker):
     found = check(worker).counterexample
@@ -97,8 +96,7 @@ def test_a_stampede_fails_with_the_advice_to_lock(worker):
     assert diagnosis.advice.pattern == "single_flight"
 
 
-@pytest.mark.sample(3)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("worker", OTHERS.values(), ids=OTHERS)
 def test_anything_else_without_a_lock_is_undecided(worker):
     assert check(worker).cause.reason is Reason.NO_LOCK
@@ -116,8 +114,7 @@ def test_filling_an_entry_again_after_its_expiry_is_no_stampede():
     assert not replay(worker, "A A A t B B B", check=correct_lock).broken
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("store", "copy"), [(fill, "total"), (add, "total"), (unless_cached(fill), "other work")]
 )
@@ -157,10 +154,10 @@ def page(status, body):
     "body",
     [
         b'{"rates": null}',
-        pytest.param(b'{"rates": []}', marks=pytest.mark.repeat),
-        pytest.param(b'{"rates": false}', marks=pytest.mark.repeat),
+        pytest.param(b'{"rates": []}', marks=pytest.mark.slow),
+        pytest.param(b'{"rates": false}', marks=pytest.mark.slow),
         b"[]",
-        pytest.param(b"", marks=pytest.mark.repeat),
+        pytest.param(b"", marks=pytest.mark.slow),
     ],
 )
 def test_a_success_without_its_data_is_undecided_even_if_it_may_be_stale(body):
@@ -168,8 +165,7 @@ def test_a_success_without_its_data_is_undecided_even_if_it_may_be_stale(body):
     assert result.cause.reason is Reason.EMPTY_WHEN_REFUSED
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("status", "body"), [(503, b"[]"), (202, b"[]"), (200, b'{"ok": false, "error": null}')]
 )
@@ -177,7 +173,7 @@ def test_a_response_may_say_that_the_lock_is_busy(status, body):
     assert check(page(status, body)).verdict is Verdict.HOLDS
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_suggested_option_allows_an_empty_field():
     worker = page(200, b'{"rates": null}')
     patterns = check(worker).cause.retry_with["ignore"]

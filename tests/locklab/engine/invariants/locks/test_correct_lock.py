@@ -11,9 +11,8 @@ from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import sqlite
-from tests.tiers import repeat_unless
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 IF_OWNER = 'if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call({}) end return 0'
 
@@ -124,7 +123,6 @@ def report(result, **options):
     return " ".join(render_exploration(result, **options).text(Style()).split())
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_lock_holds_and_says_what_remains(name):
     text = report(explore(CORRECT[name], check=correct_lock))
@@ -134,7 +132,7 @@ def test_a_correct_lock_holds_and_says_what_remains(name):
 
 @pytest.mark.parametrize(
     "mistake",
-    [pytest.param(name, marks=repeat_unless("after waiting" not in name)) for name in BROKEN],
+    BROKEN,
 )
 def test_a_mistake_is_named_even_without_pauses_and_can_be_replayed(mistake):
     result = explore(BROKEN[mistake], check=correct_lock, pauses=0)
@@ -183,7 +181,6 @@ def test_a_lock_that_keeps_nobody_out_does_not_pass():
     assert explore(worker, check=correct_lock).cause.reason is Reason.LOCK_NOT_CONTENDED
 
 
-@pytest.mark.repeat
 def test_a_wait_for_a_second_lock_must_fit_in_the_first_one():
     def worker(me):
         with (
@@ -203,7 +200,6 @@ def test_other_invariants_keep_their_own_bounds_and_verdict():
     assert explore(count, check=both).verdict is Verdict.VIOLATED
 
 
-@pytest.mark.repeat
 def test_a_throttle_beside_the_lock_may_expire():
     def work(me, token):
         if me.redis.set("throttle", 1, nx=True, ex=1):
@@ -241,7 +237,6 @@ def test_skipping_a_busy_item_is_undecided_but_working_on_it_fails():
     assert "worked without it" in report(check("xy", skips=False))
 
 
-@pytest.mark.repeat
 def test_a_throttle_before_the_lock_is_undecided_until_the_setup_sets_it():
     def worker(me):
         if me.redis.set("throttle", 1, nx=True, ex=1):
@@ -274,7 +269,6 @@ def test_a_watchdogs_plain_expire_is_called_a_renewal():
     assert "EXPIRE renewed k" in result.counterexample.reason
 
 
-@pytest.mark.repeat
 def test_a_queues_reserved_jobs_are_not_a_lock():
     reserve = 'return redis.call("ZADD", KEYS[2], 1, redis.call("LPOP", KEYS[1]))'
 
@@ -295,11 +289,9 @@ def test_an_unfinished_search_does_not_pass():
     "worker, limit, expected",
     [
         (locked(), None, "Lock: No mistake was found in the lock."),
-        pytest.param(locked(), 0, "The lock itself was not checked", marks=pytest.mark.repeat),
+        (locked(), 0, "The lock itself was not checked"),
         (BROKEN["EVAL released k"], None, "EVAL released k"),
-        pytest.param(
-            BROKEN["EXPIRE renewed k"], None, "EXPIRE renewed k", marks=pytest.mark.repeat
-        ),
+        (BROKEN["EXPIRE renewed k"], None, "EXPIRE renewed k"),
     ],
 )
 def test_a_failure_by_expiry_says_whether_the_lock_has_a_mistake(worker, limit, expected):
@@ -311,7 +303,6 @@ def test_a_failure_by_expiry_says_whether_the_lock_has_a_mistake(worker, limit, 
     assert "--check correct-lock --pauses 0" in text
 
 
-@pytest.mark.repeat
 def test_a_lock_that_is_left_to_expire_is_named():
     cooldown = locked(release=lambda me, token: None)
     assert "Never released: k is left to expire" in report(explore(cooldown, check=correct_lock))

@@ -19,7 +19,7 @@ from tests.locklab.engine.invariants.locks.workers import (
     wait,
 )
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def returns_early(me):
@@ -34,7 +34,6 @@ def fill_or_throw(me):
     fill(me)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "worker, ending",
     [
@@ -52,7 +51,6 @@ def test_a_path_without_the_release_is_shown(worker, ending):
     assert "EXISTS report" in str(result.cause.trace) and "To see it again" in text
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "refused, verdict",
     [(lambda me: None, Verdict.UNDECIDED), (fill, Verdict.VIOLATED), (len, Verdict.UNDECIDED)],
@@ -90,7 +88,6 @@ def releases_unless_late(me):
             release(me)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "worker, faults",
     [

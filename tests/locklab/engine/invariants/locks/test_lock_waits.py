@@ -10,7 +10,7 @@ from locklab.engine.invariants.locks.search import LockSearch
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.engine.search.waiters import SKIPPED_PAUSES
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 RELEASE = 'return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1]) or 0'
 ENDLESS = "long-wait:k"
@@ -67,7 +67,6 @@ def assert_fails_and_replays(worker):
     assert replay(worker, found.schedule, check=correct_lock, deadline=deadlines).broken
 
 
-@pytest.mark.repeat
 def test_an_accepted_unlimited_wait_holds_and_states_its_bounds(few_attempts, searches):
     warnings = warnings_of_pass(waiter(work_s=2), accept=ENDLESS)
     assert "followed for 50 attempts" in warnings and SKIPPED_PAUSES in warnings
@@ -78,7 +77,6 @@ def test_polls_do_not_count_towards_the_step_limit(few_attempts):
     warnings_of_pass(waiter(work_s=3), pauses=0, moves_max=30, accept=ENDLESS)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "limit, ms",
     [
@@ -93,7 +91,6 @@ def test_the_length_of_a_wait_is_measured(limit, ms, few_attempts, searches):
     assert searches[0].waits == pytest.approx({"A": ms, "B": ms}, abs=200)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("sleep", [0.1, 0])
 @pytest.mark.parametrize("limit", [{"attempts": 50}, {"seconds": 100}, {"seconds": 295}])
 def test_working_after_giving_up_fails(sleep, limit, few_attempts):
@@ -105,22 +102,18 @@ def test_a_wait_goes_on_if_that_reaches_the_end_of_the_lease(few_attempts):
     assert "followed for" not in warnings_of_pass(waiter(sleep=2), pauses=0)
 
 
-@pytest.mark.parametrize(
-    "limit", [pytest.param({}, marks=pytest.mark.repeat), {"attempts": 120, "goes_on": True}]
-)
+@pytest.mark.parametrize("limit", [{}, {"attempts": 120, "goes_on": True}])
 def test_otherwise_a_wait_without_a_known_limit_is_undecided(limit, few_attempts):
     result = explore(waiter(sleep=1, **limit), check=correct_lock, pauses=0)
     assert result.cause.reason is Reason.WAIT_UNFINISHED
     assert f"If it never gives up, add accept=[{ENDLESS!r}]" in str(result)
 
 
-@pytest.mark.repeat
 @pytest.mark.parametrize("attempts", [100, 600, 1_000, 2_900])
 def test_the_usual_counts_are_reached(attempts):
     assert_fails_and_replays(waiter(attempts=attempts, goes_on=True))
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("reductions", ["off", "on"])
 @pytest.mark.parametrize("pauses, work_s", [(0, 2), (1, 0)])
 def test_a_waiter_that_never_sleeps_is_named(pauses, work_s, reductions, few_attempts):
@@ -134,7 +127,6 @@ def test_a_waiter_that_never_sleeps_hides_no_mistake(few_attempts):
     assert "released k" in explore(worker, check=correct_lock).counterexample.reason
 
 
-@pytest.mark.repeat
 def test_a_few_quick_retries_are_not_spinning():
     assert "never sleeps" not in warnings_of_pass(waiter(sleep=0, attempts=3), pauses=0)
 
@@ -160,7 +152,6 @@ def test_a_wait_that_cannot_be_followed_is_undecided(monkeypatch, searches):
     assert not searches[0].is_complete
 
 
-@pytest.mark.repeat
 def test_a_long_wait_does_not_replay_the_worker_for_each_attempt(few_attempts, searches):
     def worker(me):
         with me.redis.lock("k", timeout=300):

@@ -27,9 +27,8 @@ from tests.locklab.engine.invariants.locks.workers import (
     unless_cached,
     wait,
 )
-from tests.tiers import repeat_unless
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def acquire_or_go_on(me):
@@ -64,13 +63,11 @@ def flaw_in(worker, *risks, **options):
     return result.counterexample.reason.flaw
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("work", LASTING)
 def test_a_correct_lock_holds_around_any_work(work):
     assert "less than its TTL of 60 s" in passes(correct(work))
 
 
-@pytest.mark.sample(7)
 @pytest.mark.parametrize("work", LASTING)
 @pytest.mark.parametrize("flaw", BROKEN)
 def test_work_without_the_lock_is_a_violation_that_replays(flaw, work):
@@ -89,7 +86,6 @@ def test_work_is_recognized_despite_times_and_random_values():
     assert flaw_in(correct(work, refused=work, acquire=jittered)) is Flaw.WORK_AFTER_WAIT
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("work", [fill, fill_with_time])
 def test_a_waiter_must_check_again(work):
     assert flaw_in(unless_cached(correct(work, acquire=wait))) is Flaw.NO_SECOND_CHECK
@@ -98,14 +94,12 @@ def test_a_waiter_must_check_again(work):
     assert "waited, got the lock, and skipped the work" in text
 
 
-@pytest.mark.repeat
 def test_an_entry_that_is_stored_with_nx_is_no_second_lock():
     get_or_set = unless_cached(lambda me: me.redis.set("report", 1, nx=True, ex=600))
     worker = unless_cached(correct(lambda me: get_or_set(me) and me.redis.get("report")))
     assert "Lock k (TTL 60 s) Under the lock GET report, SET report" in passes(worker)
 
 
-@pytest.mark.repeat
 def test_a_marker_may_enclose_the_second_check():
     def work(me):
         with me.critical_section():
@@ -114,7 +108,6 @@ def test_a_marker_may_enclose_the_second_check():
     passes(unless_cached(correct(work, acquire=wait)))
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "work", [lambda me: time.sleep(3), lambda me: print("built"), lambda me: me.redis.get("n")]
 )
@@ -127,7 +120,6 @@ def test_reading_printing_or_sleeping_must_be_skipped_by_a_refused_worker(work):
     assert check(correct(work, after=send), setup=setup).cause.reason is Reason.WORK_AFTER_RELEASE
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("work", [nothing, lambda me: me.redis.smembers("pending")])
 def test_without_visible_work_the_report_gives_the_marker(work):
     result = check(correct(work))
@@ -160,7 +152,6 @@ def test_work_on_both_sides_of_the_lock_hides_no_missing_second_check():
     passes(worker(unless_built(page(2))))
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("risks", [(), ("stale-value:k",)])
 def test_a_refused_worker_may_raise_that_it_is_busy_but_may_not_crash(risks):
     def busy(me):
@@ -208,7 +199,6 @@ def test_a_record_of_each_attempt_is_undecided_until_it_is_ignored():
     assert ignoring.verdict is Verdict.HOLDS
 
 
-@pytest.mark.repeat
 def test_a_count_of_cache_misses_is_undecided_until_it_is_ignored():
     rebuild = correct(unless_cached(fill), acquire=wait)
     worker = unless_cached(lambda me: me.redis.incr("misses") and rebuild(me))
@@ -239,7 +229,6 @@ def test_the_timeline_draws_a_lock_whatever_its_name():
     assert first_steps == {"acquires the lock", "tries the lock"}
 
 
-@pytest.mark.repeat
 def test_a_second_release_is_no_acquisition_that_can_time_out():
     worker = correct(count, after=lambda me: release(me) or send(me))
     assert 'follows the release: effect "sync"' in passes(worker)
@@ -258,7 +247,6 @@ def test_a_refused_worker_may_not_claim_work_that_no_one_did():
     assert check(worker(lambda me: f"pay {me.name}")).verdict is not Verdict.HOLDS
 
 
-@pytest.mark.repeat
 def test_a_worker_may_skip_work_after_a_rival_has_only_tested_the_lock():
     def worker(me):
         if acquire(me):
@@ -268,7 +256,6 @@ def test_a_worker_may_skip_work_after_a_rival_has_only_tested_the_lock():
     passes(worker)
 
 
-@pytest.mark.repeat
 def test_work_under_another_lock_is_not_described_as_unguarded():
     def worker(me):
         for key in "ab":
@@ -305,7 +292,6 @@ def test_different_keys_without_damage_are_undecided():
         assert check(worker).cause.reason is Reason.DIFFERENT_LOCKS
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("value", ["", 0])
 def test_a_locks_value_may_be_empty_or_zero(value):
     def worker(releases):
@@ -337,7 +323,6 @@ def test_an_unfinished_question_is_not_checked():
     assert str(result).count("not checked") == 5 and "  ok  " not in str(result)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("flaw", [Flaw.WORK_AFTER_WAIT, Flaw.WORK_AFTER_ERROR])
 def test_an_accepted_risk_applies_to_its_key_and_excuses_no_damage(flaw):
     worker = unless_cached(BROKEN[flaw](unless_cached(lambda me: send(me) or fill(me))))
@@ -370,7 +355,6 @@ def test_serving_a_stale_value_holds_with_the_option_that_the_report_prints():
     passes(worker, "stale-value:k")
 
 
-@pytest.mark.repeat
 def test_an_accepted_stale_value_may_be_read_just_before_it_is_marked_as_fresh():
     def worker(me):
         value = me.redis.get("report")
@@ -474,20 +458,7 @@ MUST_NOT_HOLD = {
 
 @pytest.mark.parametrize(
     "name",
-    [
-        pytest.param(
-            name,
-            marks=repeat_unless(
-                name
-                not in (
-                    "refused workers lose an update",
-                    "a job is lost",
-                    "another path has no lock",
-                )
-            ),
-        )
-        for name in MUST_NOT_HOLD
-    ],
+    MUST_NOT_HOLD,
 )
 def test_the_allowances_for_a_refused_worker_hide_no_bug(name):
     def setup(lab):
@@ -497,7 +468,6 @@ def test_the_allowances_for_a_refused_worker_hide_no_bug(name):
     assert result.verdict in (Verdict.VIOLATED, Verdict.UNDECIDED) and not result.error, result
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("extra", [send, lambda me: 1 / 0], ids=["effect", "exception"])
 def test_an_accepted_risk_covers_only_the_guarded_work(extra):
     rebuild = correct(fill, lambda me: fill(me) or extra(me), acquire=wait)
@@ -512,7 +482,6 @@ def test_a_write_in_a_script_that_checks_the_owner_is_work():
     assert flaw_in(unless_cached(worker)) is Flaw.NO_SECOND_CHECK
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "publish",
     [
@@ -537,7 +506,6 @@ def test_an_extra_call_before_the_lock_is_undecided():
     assert "undecided  No work repeated" in str(result)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("name", ["report", "audit", "jobs", "failures"])
 def test_no_name_hides_a_write_that_is_repeated_or_follows_the_release(name):
     def store(me):
@@ -582,7 +550,6 @@ def test_a_stored_duration_is_undecided_until_only_its_field_is_ignored():
     assert ignoring.verdict is Verdict.HOLDS
 
 
-@pytest.mark.repeat
 def test_the_headline_has_the_shortest_ttl_under_which_the_holder_works():
     def extend(me):
         me.redis.eval(RELEASE.replace('"DEL", KEYS[1]', '"EXPIRE", KEYS[1], 300'), 1, "k", me.name)
@@ -621,7 +588,6 @@ def test_a_second_attempt_can_time_out_too():
     assert flaw_in(correct(fill, acquire=retry)) is Flaw.WORK_AFTER_ERROR
 
 
-@pytest.mark.repeat
 def test_a_doubt_that_both_searches_raise_is_reported_once():
     result = Program("ignores_refusal", "push", "audit", "status").check()
     assert [doubt.reason for doubt in result.doubts] == [Reason.LOG_OR_WORK]

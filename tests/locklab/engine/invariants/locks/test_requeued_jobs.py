@@ -9,7 +9,7 @@ from locklab.engine.model.verdict import Verdict
 from locklab.stores import sqlite
 from tests.locklab.engine.invariants.locks.workers import correct, count
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 class InList:
@@ -65,7 +65,6 @@ def run(queue, when_refused, check=correct_lock_fail_open):
     return explore(worker, setup=queue.setup, check=check, pauses=0)
 
 
-@pytest.mark.sample(1)
 @each_queue
 def test_a_refused_job_must_return_to_its_queue(queue):
     assert run(queue, queue.put).verdict is Verdict.HOLDS
@@ -73,7 +72,6 @@ def test_a_refused_job_must_return_to_its_queue(queue):
 
 
 @each_queue
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("payload", ["Array", "7"], ids=["cast", "job of the holder"])
 def test_another_payload_is_undecided_until_the_queue_is_ignored(queue, payload):
     def put_other(me, job):

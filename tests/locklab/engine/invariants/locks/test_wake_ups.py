@@ -19,7 +19,7 @@ from tests.locklab.engine.invariants.locks.workers import (
     woken,
 )
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def check(worker, invariant=correct_lock, **options):
@@ -44,7 +44,6 @@ def release_then_reset_and_push(me):
     me.redis.pipeline().delete("signal").rpush("signal", "1").execute()
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "worker",
     [
@@ -79,7 +78,6 @@ NOT_WAKE_UPS = {
 }
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize("name", NOT_WAKE_UPS)
 def test_a_list_that_carries_information_stays_data(name):
     result = check(NOT_WAKE_UPS[name])
@@ -92,7 +90,6 @@ def test_a_list_with_initial_jobs_stays_data():
     assert "part of the lock" not in str(result)
 
 
-@pytest.mark.repeat
 def test_a_correct_waiter_copes_with_an_initial_token():
     assert check(woken(count), setup=push).verdict is Verdict.HOLDS
 
@@ -101,7 +98,6 @@ def overwrite(me):
     me.redis.set("k", me.name, ex=60)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "wait, take, mistake",
     [
@@ -125,7 +121,6 @@ def test_a_waiter_must_not_trust_a_leftover_token(wait, take, mistake):
     assert mistake in check(worker, setup=push).counterexample.reason
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("timeout, warns", [(0, True), (60_000, True), (60, False), (61, False)])
 def test_a_wait_beyond_the_ttl_is_a_warning(timeout, warns):
     result = check(woken(count, timeout=timeout))
@@ -133,7 +128,6 @@ def test_a_wait_beyond_the_ttl_is_a_warning(timeout, warns):
     assert ("but k expires after 60 s" in " ".join(str(result).split())) is warns
 
 
-@pytest.mark.repeat
 def test_a_stuck_waiter_is_named_instead_of_its_missing_work():
     def worker(me):
         while not acquire(me):
@@ -190,9 +184,7 @@ def loses_the_wake_up(timeout):
     return worker
 
 
-@pytest.mark.parametrize(
-    "invariant", [pytest.param(correct_lock, marks=pytest.mark.repeat), serializable_outcome]
-)
+@pytest.mark.parametrize("invariant", [correct_lock, serializable_outcome])
 def test_a_missed_wake_up_is_undecided_with_the_length_of_the_wait(invariant):
     result = check(loses_the_wake_up(50), invariant)
     assert result.cause.reason is Reason.MISSED_WAKE_UP, result

@@ -189,17 +189,17 @@ PAUSE = {"pauses": 1, "deadline": 10_000}
     ("worker", "options"),
     [
         (references, {"check": serializable_outcome}),
-        pytest.param(redis_references, {}, marks=pytest.mark.repeat),
-        pytest.param(locked_chain, PAUSE, marks=pytest.mark.repeat),
+        pytest.param(redis_references, {}, marks=pytest.mark.slow),
+        pytest.param(locked_chain, PAUSE, marks=pytest.mark.slow),
         (activate, PAUSE),
         (random_etag, {}),
-        pytest.param(hashed_id, {}, marks=pytest.mark.repeat),
+        pytest.param(hashed_id, {}, marks=pytest.mark.slow),
         (register, {"check": serializable_outcome}),
-        pytest.param(stamp_days, {"pauses": 1, "deadline": 86_400_000}, marks=pytest.mark.repeat),
-        pytest.param(numbered_from_a_row, {}, marks=pytest.mark.repeat),
+        pytest.param(stamp_days, {"pauses": 1, "deadline": 86_400_000}, marks=pytest.mark.slow),
+        pytest.param(numbered_from_a_row, {}, marks=pytest.mark.slow),
         (lock_row, {"faults": "!"}),
         pytest.param(
-            count_equal_to_id, {"check": serializable.ignoring("*.n")}, marks=pytest.mark.repeat
+            count_equal_to_id, {"check": serializable.ignoring("*.n")}, marks=pytest.mark.slow
         ),
     ],
 )
@@ -235,7 +235,7 @@ def test_keys_with_one_name_in_two_redis_databases_are_not_interchangeable():
     assert run(worker).verdict == Verdict.VIOLATED
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_number_of_a_redis_database_is_not_taken_for_an_id():
     def worker(me):
         me.redis.select(1)
@@ -253,33 +253,33 @@ def test_the_number_of_a_redis_database_is_not_taken_for_an_id():
             count_equal_to_id,
             {"check": serializable.ignoring("stats.note")},
             "contains n 1",
-            marks=pytest.mark.repeat,
+            marks=pytest.mark.slow,
         ),
-        pytest.param(append_to_chain, {}, "chain is", marks=pytest.mark.repeat),
-        pytest.param(checksum, {}, "at the end", marks=pytest.mark.repeat),
+        pytest.param(append_to_chain, {}, "chain is", marks=pytest.mark.slow),
+        pytest.param(checksum, {}, "at the end", marks=pytest.mark.slow),
         pytest.param(
             lambda me: numbered_from_a_row(me, capacity=3),
             {},
             "todo has the same items",
-            marks=pytest.mark.repeat,
+            marks=pytest.mark.slow,
         ),
-        pytest.param(ledger, {}, "history is", marks=pytest.mark.repeat),
+        pytest.param(ledger, {}, "history is", marks=pytest.mark.slow),
         pytest.param(
             once(lambda me: me.redis.rpush("history", me.name)),
             {},
             "history is",
-            marks=pytest.mark.repeat,
+            marks=pytest.mark.slow,
         ),
         (extend, PAUSE, "until is"),
         (lost_update("cache:session"), {}, "cache:session is 1"),
-        pytest.param(lost_update("log:count"), {}, "log:count is 1", marks=pytest.mark.repeat),
+        pytest.param(lost_update("log:count"), {}, "log:count is 1", marks=pytest.mark.slow),
         ({"A": fill_cache, "B": change_price}, {}, "cache:price is 10"),
         (once(new_order), {}, "of db.orders"),
         pytest.param(
             once(lambda me: me.redis.rpush("queue", me.name)),
             {},
             "queue is",
-            marks=pytest.mark.repeat,
+            marks=pytest.mark.slow,
         ),
     ],
 )
@@ -287,7 +287,6 @@ def test_violations(worker, options, message):
     assert message in run(worker, **options).counterexample.reason
 
 
-@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_tinyint_ids_and_counter_rows_are_renamed_on_mariadb():
     def setup(lab):
@@ -331,8 +330,7 @@ def test_a_lost_ttl_is_a_violation():
     assert "quota has no TTL" in run(worker, pauses=1, workers="A").counterexample.reason
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("worker", "pattern"),
     [
@@ -458,10 +456,10 @@ def swaps_entries_and_loses_the_ttl(me):
     "worker",
     [
         adds_a_stale_count,
-        pytest.param(adds_a_duplicate, marks=pytest.mark.repeat),
+        pytest.param(adds_a_duplicate, marks=pytest.mark.slow),
         drops_an_entry,
-        pytest.param(stores_an_old_id, marks=pytest.mark.repeat),
-        pytest.param(swaps_entries_and_loses_the_ttl, marks=pytest.mark.repeat),
+        pytest.param(stores_an_old_id, marks=pytest.mark.slow),
+        pytest.param(swaps_entries_and_loses_the_ttl, marks=pytest.mark.slow),
     ],
 )
 def test_any_other_difference_in_a_stream_is_a_violation(worker):
@@ -479,8 +477,7 @@ def test_a_number_that_resembles_an_owner_token_is_renamed_only_if_generated(is_
     assert run(worker).verdict is (Verdict.HOLDS if is_generated else Verdict.VIOLATED)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("balance", [1_500_000_000, 1_767_225_600, 18 * 10**17])
 def test_a_large_balance_is_not_a_timestamp(balance):
     def deposit(me):
@@ -492,7 +489,7 @@ def test_a_large_balance_is_not_a_timestamp(balance):
     assert "balance" in run(deposit, pauses=1, first=True).counterexample.reason
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("days", [30, 365])
 def test_a_number_derived_from_the_clock_may_differ_by_the_pause(days):
     def activate(me):
@@ -505,7 +502,7 @@ def test_a_number_derived_from_the_clock_may_differ_by_the_pause(days):
 
 
 @pytest.mark.parametrize(
-    ("atomic", "is_violated"), [pytest.param(True, False, marks=pytest.mark.repeat), (False, True)]
+    ("atomic", "is_violated"), [pytest.param(True, False, marks=pytest.mark.slow), (False, True)]
 )
 def test_many_equal_records_neither_hide_nor_cause_a_difference(atomic, is_violated):
     def worker(me):

@@ -49,8 +49,7 @@ def test_a_final_refusal_that_no_serial_run_gives_is_not_excused(check):
     assert "this status if the workers run one at a time (it got 422" in str(doubt)
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("status", [408, 409, 412, 423, 425, 429, 503])
 def test_a_refusal_that_asks_for_a_retry_is_excused(status):
     assert sign_up(["ana", "ben"], Response(status)).verdict == HOLDS
@@ -149,10 +148,10 @@ def take_the_seat(refusal, *, success=CREATED, lock="FOR UPDATE", checks_again=T
     ("refusal", "options", "passes"),
     [
         (Response(409), {}, True),
-        pytest.param(Response(422), {}, False, marks=pytest.mark.repeat),
+        (Response(422), {}, False),
         (Response(409), {"lock": ""}, False),
         (Response(409), {"checks_again": False}, False),
-        pytest.param(TAKEN, {"success": TAKEN}, False, marks=pytest.mark.repeat),
+        (TAKEN, {"success": TAKEN}, False),
     ],
     ids=["correct", "final status", "no lock", "false success", "second wrong guess"],
 )

@@ -6,7 +6,7 @@ from locklab import replay, serializable, serializable_outcome
 from locklab.stores import sqlite
 from locklab.web.responses.response import Response
 
-pytestmark = pytest.mark.slow(portable=True)
+pytestmark = pytest.mark.slow
 
 
 def tables(lab):

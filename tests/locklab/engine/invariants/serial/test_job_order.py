@@ -47,8 +47,7 @@ def locked(me, requeue):
         me.redis.rpush("jobs", job)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("worker", [atomic, partial(locked, requeue=True)])
 def test_another_job_order_is_undecided_until_the_queue_is_ignored(worker):
     doubt = run(worker).cause
@@ -58,8 +57,7 @@ def test_another_job_order_is_undecided_until_the_queue_is_ignored(worker):
     assert run(worker, serializable_outcome.ignoring("jobs")).verdict is Verdict.HOLDS
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("worker", [racy, claims_the_same_job, reads_before_claim])
 def test_ignoring_the_queue_does_not_hide_a_race(worker):
     assert run(worker, serializable_outcome.ignoring("jobs")).verdict is Verdict.VIOLATED

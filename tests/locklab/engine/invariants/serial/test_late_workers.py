@@ -55,12 +55,12 @@ def lose_an_update(me):
         pytest.param(
             lambda me: me.redis.set(f"cooldown:{me.name}", 1, nx=True, ex=60),
             HOLDS,
-            marks=pytest.mark.repeat,
+            marks=pytest.mark.slow,
         ),
-        pytest.param(count_hit, HOLDS, marks=pytest.mark.repeat),
+        pytest.param(count_hit, HOLDS, marks=pytest.mark.slow),
         (count_hit_and_lose_the_ttl, "violated"),
         (lose_a_field, "violated"),
-        pytest.param(lose_an_update, "violated", marks=pytest.mark.repeat),
+        pytest.param(lose_an_update, "violated", marks=pytest.mark.slow),
     ],
     ids=["receipt", "cooldown", "counter", "lost TTL", "lost field", "expired lease"],
 )
@@ -68,7 +68,7 @@ def test_a_key_may_be_written_late(then, expected):
     assert search(limited(then)).verdict == expected
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_report_compares_with_a_run_in_which_the_limit_has_expired_too():
     trace = search(limited(lose_an_update)).counterexample.trace
     endings = [turn.ended for step in trace.serial_runs["A", "B"] for turn in step.turns]
@@ -79,8 +79,7 @@ def log_in(lab):
     lab.redis.set("session:1", "ana", ex=600)
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "refusal", [Response(419), Response(302, location="/login")], ids=["419", "redirect"]
 )

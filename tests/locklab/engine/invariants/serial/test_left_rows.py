@@ -8,7 +8,6 @@ from locklab.engine.model.verdict import Reason
 from locklab.engine.report import HOLDS, UNDECIDED, VIOLATED
 from locklab.stores import mariadb, sqlite
 from locklab.web.responses.response import Response
-from tests.tiers import repeat_unless
 
 SCHEMA = """
     CREATE TABLE products (id INTEGER PRIMARY KEY, stock INTEGER);
@@ -64,8 +63,7 @@ def cart_with_child(me):
     return cart
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "prepare, tables",
     [(own_cart, ["carts"]), (new_cart, ["carts"]), (cart_with_child, ["baskets", "carts"])],
@@ -233,27 +231,21 @@ MARKERS = (
 RACES = oversold, duplicate_in_silence, duplicate_with_an_id, line_in_the_latest_cart
 
 
-IN_CI = {debited, deleted, charged, queued, marker_blocks_the_retry, oversold, duplicate_in_silence}
-
-
 @pytest.mark.parametrize(
     "invariant",
-    [serializable_outcome, pytest.param(serializable, marks=pytest.mark.repeat)],
+    [serializable_outcome, pytest.param(serializable, marks=pytest.mark.slow)],
     ids=["outcome", "data"],
 )
 @pytest.mark.parametrize(
     "bug",
-    [
-        pytest.param(bug, marks=repeat_unless(bug in IN_CI))
-        for bug in [*PREPARATIONS, *MARKERS, *RACES]
-    ],
+    [*PREPARATIONS, *MARKERS, *RACES],
 )
 def test_accepting_hides_no_bug(bug, invariant):
     worker = bug if bug in RACES else buyer(bug)
     assert check(worker, invariant, accept=ANY_ROW).verdict == VIOLATED
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_one_report_has_the_options_for_a_log_and_for_the_rows_behind_it():
     def logged(me):
         me.redis.rpush("audit_log", f"{me.name} begins")

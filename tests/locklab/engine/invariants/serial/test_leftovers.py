@@ -67,8 +67,7 @@ def paid_after_the_refusal(me):
     return result
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "worker, invariant, deed",
     [
@@ -96,7 +95,7 @@ def test_the_doubt_leads_and_each_option_settles_it(worker, invariant, deed):
     assert str(check(worker, invariant.ignoring(*keys))).startswith("PASSED: ")
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_what_only_a_refusal_writes_is_a_warning_unless_it_is_forbidden():
     result = check(paid_after_the_refusal, correct_lock)
     keys = [each.pattern for each in result.blind_spots.leftovers]
@@ -106,7 +105,7 @@ def test_what_only_a_refusal_writes_is_a_warning_unless_it_is_forbidden():
     assert "was refused, but has" in failure.reason
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_undoing_the_write_passes_with_the_option():
     def given_back(me):
         if (result := quota(me)) == "busy":
@@ -119,7 +118,6 @@ def test_undoing_the_write_passes_with_the_option():
 
 
 @pytest.mark.slow
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("invariant", [serializable_outcome, correct_lock])
 @pytest.mark.parametrize(
     "pattern, correction", [("quota:1", "shop-quota:1"), ("quota:*", "shop-quota:*"), ("qouta", "")]
@@ -137,7 +135,7 @@ def test_a_pattern_that_matches_no_written_key_gets_a_warning(invariant, pattern
     assert (f".forbidding_leftover({correction!r})" in warning) == bool(correction)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_data_that_is_gone_by_the_end_was_still_written():
     def setup(lab):
         shop(lab)
@@ -156,7 +154,7 @@ def test_data_that_is_gone_by_the_end_was_still_written():
     assert result.unmatched_leftovers == (("fee", ""),)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_a_search_that_stops_early_does_not_call_a_pattern_unmatched():
     result = check(quota, serializable_outcome.forbidding_leftover("quota", "fee"))
     assert result.stop
@@ -175,7 +173,7 @@ def test_a_session_may_be_renewed_but_not_cut_short(ttl, keys):
     assert [each.pattern for each in result.blind_spots.leftovers] == keys
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_the_replay_line_has_the_option():
     result = explore(quota, setup=shop, check=correct_lock.forbidding_leftover("quota"), pauses=0)
     assert "correct_lock.forbidding_leftover('quota')" in result.counterexample.trace.call

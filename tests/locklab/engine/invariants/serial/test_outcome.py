@@ -75,8 +75,7 @@ def read_anyway(me):
     me.redis.get("n")
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("when_busy", [fail, lambda me: "busy", lambda me: None])
 def test_a_refused_worker_is_excused_and_reported(when_busy):
     result = check(partial(locked, when_busy=when_busy))
@@ -277,8 +276,7 @@ def download(me, tolerated):
     db.execute("UPDATE total SET downloads = downloads + 1")
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("invariant", [serializable, serializable_outcome], ids=["data", "outcome"])
 @pytest.mark.parametrize(
     ("tolerated", "expected"), [((), "violated"), (sqlite3.IntegrityError, "swallowed_failure")]

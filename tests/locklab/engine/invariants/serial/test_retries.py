@@ -6,12 +6,11 @@ from locklab import correct_lock, explore, replay, serializable_outcome
 from locklab.stores import sqlite
 from locklab.web.responses.response import Response
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
-from tests.tiers import repeat_unless
 
 HOLDS = "holds within bounds"
 both_checks = pytest.mark.parametrize(
     "check",
-    [serializable_outcome, pytest.param(correct_lock, marks=pytest.mark.repeat)],
+    [serializable_outcome, pytest.param(correct_lock, marks=pytest.mark.slow)],
     ids=["default", "lock"],
 )
 
@@ -107,7 +106,6 @@ MARKERS = PRIVATE | {
 
 
 @pytest.mark.slow
-@pytest.mark.sample(1)
 @both_checks
 @pytest.mark.parametrize("name", FILLS)
 def test_a_cache_fill_is_disregarded_and_named(name, check):
@@ -117,8 +115,7 @@ def test_a_cache_fill_is_disregarded_and_named(name, check):
     assert "its retry still does the work" in " ".join(str(result).split())
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @both_checks
 @pytest.mark.parametrize("name", PRIVATE)
 def test_a_ttl_alone_does_not_make_a_value_a_fill(name, check):
@@ -127,7 +124,7 @@ def test_a_ttl_alone_does_not_make_a_value_a_fill(name, check):
     assert ".ignoring('entries:" in str(result)
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_a_status_that_follows_a_read_is_no_fill():
     def confirm(me):
         if not me.redis.get(key := f"order:{me.name}") and me.redis.get("balance"):
@@ -137,13 +134,13 @@ def test_a_status_that_follows_a_read_is_no_fill():
     assert checked(serializable_outcome.ignoring("order:*"), confirm, pauses=0).verdict == HOLDS
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_correct_lock_tells_a_fill_from_a_marker():
     assert checked(correct_lock, copy_balance, accept=OWN_FILLS).verdict == HOLDS
     assert checked(correct_lock, copy_balance, stops=True).counterexample
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 @pytest.mark.parametrize("bounds", [{"workers": "ABC"}, {"faults": "!"}, {"pauses": 1}], ids=str)
 def test_a_cache_fill_passes_with_other_bounds(bounds):
     def work(me, _):
@@ -154,7 +151,6 @@ def test_a_cache_fill_passes_with_other_bounds(bounds):
 
 
 @pytest.mark.slow
-@pytest.mark.sample(2)
 @both_checks
 @pytest.mark.parametrize("name", MARKERS)
 def test_a_done_marker_does_not_pass(name, check):
@@ -168,8 +164,7 @@ PARTS = {
 }
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @both_checks
 @pytest.mark.parametrize("name", PARTS)
 def test_a_marker_that_changes_part_of_the_work_fails(name, check):
@@ -197,10 +192,7 @@ HALF_DONE = {
 @both_checks
 @pytest.mark.parametrize(
     "name",
-    [
-        pytest.param(name, marks=repeat_unless(name in ("debit", "job", "row, once")))
-        for name in HALF_DONE
-    ],
+    HALF_DONE,
 )
 def test_half_of_the_work_before_the_lock_does_not_pass(name, check):
     assert checked(check, HALF_DONE[name]).verdict != HOLDS
@@ -250,13 +242,13 @@ def test_a_counter_under_the_lock_is_not_disregarded():
     ("acquire", "release"),
     [
         (("SADD", "busy", 7), "SREM"),
-        pytest.param(("HSET", "busy", 7, 1), "HDEL", marks=pytest.mark.repeat),
-        pytest.param(("ZADD", "busy", 1, 7), "ZREM", marks=pytest.mark.repeat),
-        pytest.param(("ZADD", "busy", "NX", 1, 7), "ZREM", marks=pytest.mark.repeat),
+        pytest.param(("HSET", "busy", 7, 1), "HDEL", marks=pytest.mark.slow),
+        pytest.param(("ZADD", "busy", 1, 7), "ZREM", marks=pytest.mark.slow),
+        pytest.param(("ZADD", "busy", "NX", 1, 7), "ZREM", marks=pytest.mark.slow),
         pytest.param(
             ("EVAL", "return redis.call('sadd', KEYS[1], ARGV[1])", 1, "busy", 7),
             "SREM",
-            marks=pytest.mark.repeat,
+            marks=pytest.mark.slow,
         ),
     ],
 )
@@ -280,8 +272,7 @@ def ignores_the_lock_beside_its_data(me):
     me.redis.hdel("item", "busy")
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("worker", [takes_the_next_seat, ignores_the_lock_beside_its_data])
 def test_rewriting_any_other_member_is_a_lost_update(worker):
     assert explore(worker, check=serializable_outcome).counterexample
@@ -300,8 +291,7 @@ def save_if_unchanged(me):
     return me.shared.db.execute(update, old + me.name, old).rowcount
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("save", [save_under_lock, save_if_unchanged])
 @pytest.mark.parametrize(("status", "verdict"), [(200, "undecided"), (503, HOLDS)])
 def test_a_request_that_cannot_save_its_session_must_say_so(save, status, verdict):

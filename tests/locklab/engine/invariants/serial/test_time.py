@@ -29,10 +29,8 @@ def count_message(is_atomic, settings):
     return send
 
 
-@pytest.mark.slow(portable=True)
-@pytest.mark.parametrize(
-    "settings", [pytest.param(0, marks=pytest.mark.repeat), 10], ids=["exact", "constant reads"]
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("settings", [0, 10], ids=["exact", "constant reads"])
 def test_two_requests_that_come_after_a_window_must_both_be_counted(settings):
     result = search(count_message(is_atomic=False, settings=settings), open_window)
     assert "sent is 1 at the end, but would be 2" in str(result)
@@ -59,8 +57,7 @@ def catalogue(lab):
     lab.redis.set("synced_at", 1)
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("condition", "skips"),
     [
@@ -127,7 +124,7 @@ def take_over(me):
         update(me, "status = 'done'", f"due = {due}")
 
 
-@pytest.mark.parametrize("job", [pytest.param(export, marks=pytest.mark.repeat), export_with_check])
+@pytest.mark.parametrize("job", [pytest.param(export, marks=pytest.mark.slow), export_with_check])
 def test_a_timeout_may_be_intended(job):
     assert search({"A": job, "B": reap}, exports).cause.reason is Reason.TIMED_OUT
 
@@ -136,10 +133,10 @@ def test_a_timeout_may_be_intended(job):
     ("job", "other"),
     [
         (export_with_check, reap_without_guard),
-        pytest.param(lambda me: export(me, guard="id = 1"), reap, marks=pytest.mark.repeat),
+        pytest.param(lambda me: export(me, guard="id = 1"), reap, marks=pytest.mark.slow),
         (lambda me: export(me) or "done", reap),
         (lambda me: export(me) or me.event("effect", key="email"), reap),
-        pytest.param(take_over, take_over, marks=pytest.mark.repeat),
+        pytest.param(take_over, take_over, marks=pytest.mark.slow),
     ],
     ids=["unguarded reaper", "unguarded job", "reports success", "sends email", "expired lease"],
 )
@@ -173,7 +170,7 @@ def buyer(guard="held_by = '{me}' AND held_until >= {now}", meanwhile=None, laps
     return buy
 
 
-@pytest.mark.repeat
+@pytest.mark.slow
 def test_a_hold_may_be_meant_to_lapse():
     result = search(buyer(), seats)
     assert result.verdict == Verdict.UNDECIDED
@@ -184,15 +181,15 @@ def test_a_hold_may_be_meant_to_lapse():
     "worker",
     [
         buyer(guard="id = 1"),
-        pytest.param(buyer(guard="held_until >= {now}"), marks=pytest.mark.repeat),
+        pytest.param(buyer(guard="held_until >= {now}"), marks=pytest.mark.slow),
         buyer(meanwhile=lambda me: me.redis.set("paid", 1)),
         pytest.param(
-            buyer(meanwhile=lambda me: me.event("effect", key="charge")), marks=pytest.mark.repeat
+            buyer(meanwhile=lambda me: me.event("effect", key="charge")), marks=pytest.mark.slow
         ),
-        pytest.param(buyer(lapsed=lambda me: "sold"), marks=pytest.mark.repeat),
+        pytest.param(buyer(lapsed=lambda me: "sold"), marks=pytest.mark.slow),
         pytest.param(
             buyer(lapsed=lambda me: me.redis.incr("tickets") and "refused"),
-            marks=pytest.mark.repeat,
+            marks=pytest.mark.slow,
         ),
     ],
     ids=[

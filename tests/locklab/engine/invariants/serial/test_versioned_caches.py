@@ -12,8 +12,7 @@ KEYS = {
 }
 
 
-@pytest.mark.sample(2)
-@pytest.mark.slow(portable=True)
+@pytest.mark.slow
 @pytest.mark.parametrize("key_for", KEYS.values(), ids=KEYS)
 @pytest.mark.parametrize("invalidates_first", [False, True])
 def test_only_a_stale_value_that_can_be_read_is_a_violation(key_for, invalidates_first):
