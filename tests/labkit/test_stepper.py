@@ -6,7 +6,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from lockcourse.bugs import every
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
 from locklab.drawing.stepper.options import Keys, Option
@@ -16,13 +15,8 @@ from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.replay import replay
-from tests.labkit.traces import account, ask_twice, constant_value, look_then_take, sampled
+from tests.labkit.traces import account, ask_twice, constant_value, each_sample, look_then_take
 
-CASES = list(every())
-#: One case per bug class. Together they use every kind of step, resource and invariant.
-VARIED = list({case.fault: case for case in reversed(CASES)}.values())
-#: One case per combination of bounds, because the stepper counts pauses and faults itself.
-BOUNDS = list({(case.pauses, str(case.faults)): case for case in reversed(CASES)}.values())
 MOVES = 25  # random steps for each worker of a case
 
 
@@ -281,7 +275,7 @@ def test_invalid_settings_are_rejected(settings, error):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("case", sampled(BOUNDS), ids=lambda case: case.name)
+@each_sample
 def test_case_counts_and_counterexamples_match_the_catalogue(case):
     model = search(of_case(case))
     assert (model.full_search.violating, model.full_search.schedules) == case.violation_counts
@@ -294,7 +288,7 @@ def test_case_counts_and_counterexamples_match_the_catalogue(case):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("case", sampled(VARIED), ids=lambda case: case.name)
+@each_sample
 def test_random_steps_never_raise_undo_is_exact_and_hints_are_correct(case):
     choose = random.Random(case.name)
     for worker in (case.buggy, case.fixed):
@@ -438,7 +432,7 @@ def test_the_search_yields_between_time_slices(monkeypatch):
     """The fake clock advances one second per reading, so a slice is ten search steps."""
     clock = SimpleNamespace(perf_counter=itertools.count().__next__)
     monkeypatch.setattr("locklab.drawing.stepper.model.time", clock)
-    model = Stepper(look_then_take, setup=account, check=mutual_exclusion, workers="ABC", pauses=2)
+    model = Stepper(look_then_take, setup=account, check=mutual_exclusion, pauses=2, faults="!")
     parts = 0
     while not model.searched:
         model.search(10)

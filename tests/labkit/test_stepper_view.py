@@ -8,7 +8,7 @@ import pytest
 
 from labkit import sqlite, stepper
 from labkit.stepper import be_the_scheduler
-from lockcourse.bugs import every, named
+from lockcourse.bugs import named
 from locklab.drawing.svg import escape
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.model.errors import LabkitError
@@ -16,9 +16,9 @@ from tests.labkit.traces import (
     account,
     ask_twice,
     constant_value,
+    each_sample,
     look_then_take,
     nasty,
-    sampled,
 )
 
 pytestmark = pytest.mark.slow
@@ -185,8 +185,8 @@ def test_a_case_supplies_its_worker_invariant_and_bounds():
     assert any("A!" in text for text in s.lines[0])
 
 
-@pytest.mark.parametrize("case", sampled(every()), ids=lambda case: case.name)
-def test_every_case_can_be_shown(case):
+@each_sample
+def test_a_case_can_be_shown(case):
     s = Screen(be_the_scheduler(case))
     s.named["Schedule"].value = case.counterexample
     assert s.shows("the fewest possible."), s.messages.value

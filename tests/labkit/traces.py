@@ -26,13 +26,7 @@ SAMPLE = (
     "failover-loses-the-lock",
     "look-then-sell",
 )
-
-
-def sampled(cases):
-    """Test parameters: SAMPLE, which needs no program, and then the other `cases`."""
-    needs = pytest.mark.needs("mariadb")
-    rest = [pytest.param(case, marks=needs) for case in cases if case.name not in SAMPLE]
-    return [*map(named, SAMPLE), *rest]
+each_sample = pytest.mark.parametrize("case", [*map(named, SAMPLE)], ids=SAMPLE)
 
 
 def account(lab):

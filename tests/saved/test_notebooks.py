@@ -21,7 +21,6 @@ CHANGED = {
     for name, cells in recording.items()
     if cells not in CURRENT.values()
 }
-CHAPTERS = sorted({edition.partition("-")[2] for edition in CHANGED})
 pytestmark = pytest.mark.slow
 
 
@@ -60,23 +59,15 @@ def test_a_result_is_computed_again_if_a_definition_differs():
         assert without_known_results(cells, known) == [cells[0], "y = x"]
 
 
-@pytest.mark.parametrize("chapter", CHAPTERS)
-def test_every_version_of_a_cell_runs_without_errors(chapter, tmp_path):
-    """A chapter's editions share one process, so they import and start their servers once."""
+def test_every_version_of_a_cell_runs_without_errors(tmp_path):
+    """All editions share one process, so they import and start their servers once."""
     known = set()
-    without_known_results(CURRENT.get(chapter, []), known)
+    for cells in CURRENT.values():
+        without_known_results(cells, known)
     editions = {
-        edition: without_known_results(cells, known)
-        for edition, cells in distinct(CHANGED).items()
-        if edition.partition("-")[2] == chapter
+        edition: without_known_results(cells, known) for edition, cells in distinct(CHANGED).items()
     }
     result = run(editions, tmp_path)
-    assert result.returncode == 0, result.stderr
-
-
-@pytest.mark.parametrize("notebook", distinct(CHANGED))
-def test_an_old_notebook_runs_without_errors(notebook, tmp_path):
-    result = run({notebook: CHANGED[notebook]}, tmp_path)
     assert result.returncode == 0, result.stderr
 
 

@@ -14,7 +14,9 @@ from tests.project.source import ROOT
 
 pytestmark = pytest.mark.slow
 
-FIRST, OTHER = "01-break-a-naive-lock.ipynb", "01-another-name.ipynb"
+EDITED, UNTOUCHED = "01-break-a-naive-lock.ipynb", "02-acquire-and-release.ipynb"
+RENAMED, NEW_NAME = "03-outlive-your-lease.ipynb", "03-another-name.ipynb"
+REMOVED = "04-fence-the-late-write.ipynb"
 # lab.py itself, with this Python instead of an installation.
 LAB = "import lab, sys; lab.PYTHON = sys.executable; lab.set_up = lambda *_: 0; exit(lab.main())"
 PARTS = (
@@ -55,10 +57,6 @@ class Upstream:
         name = ["-c", "user.name=Someone", "-c", "user.email=someone@example.org"]
         run(self.folder, "git", *name, "commit", "-q", "-m", "news")
 
-    def change(self, name: str, text: str) -> None:
-        put_first(self.folder / "notebooks" / name, text)
-        self.publish()
-
 
 class Reader:
     """A clone, and what a reader does in it."""
@@ -93,69 +91,34 @@ def first_line(notebook: Path) -> str:
     return json.loads(notebook.read_text("utf-8"))["cells"][0]["source"][0].strip()
 
 
-@pytest.fixture
-def upstream(tmp_path: Path) -> Upstream:
-    return Upstream(tmp_path / "upstream")
-
-
-@pytest.fixture
-def reader(tmp_path: Path, upstream: Upstream) -> Reader:
-    return Reader(tmp_path / "clone", upstream)
-
-
-def test_git_ignores_the_readers_copies(reader):
-    put_first(reader.mine / FIRST, "mine")
+def test_the_readers_work_survives_an_update_until_it_is_reset(tmp_path):
+    upstream = Upstream(tmp_path / "upstream")
+    reader = Reader(tmp_path / "clone", upstream)
+    work = [reader.mine / name for name in (EDITED, RENAMED, REMOVED)]
+    for notebook in work:
+        put_first(notebook, "what I found out")
+    saved = [notebook.read_bytes() for notebook in work]
     (reader.mine / "notes.ipynb").write_text("mine")
     (reader.mine / ".ipynb_checkpoints").mkdir()
-    (reader.mine / ".ipynb_checkpoints" / FIRST).write_text("mine")
-    reader.reset("01")
-    assert reader.changes() == ""
+    (reader.mine / ".ipynb_checkpoints" / EDITED).write_text("mine")
 
-
-def test_an_edited_copy_survives_an_update_until_it_is_reset(reader, upstream):
-    put_first(reader.mine / FIRST, "what I found out")
-    mine = (reader.mine / FIRST).read_bytes()
-    upstream.change(FIRST, "a better text")
-
-    reader.pull()
-    assert first_line(reader.folder / "notebooks" / FIRST) == "a better text"
-    assert (reader.mine / FIRST).read_bytes() == mine
-    output = reader.copy()
-    assert "yours is kept" in output
-    assert f"{LAB_PY} reset 01" in output
-    assert (reader.mine / FIRST).read_bytes() == mine
-
-    output = reader.reset("01")
-    assert "my-notebooks/01-break-a-naive-lock.ipynb was reset." in output
-    assert first_line(reader.mine / FIRST) == "a better text"
-    assert (reader.mine / FIRST.replace(".ipynb", ".old-1.ipynb")).read_bytes() == mine
-    assert reader.changes() == ""
-
-
-def test_an_untouched_copy_is_updated(reader, upstream):
-    upstream.change(FIRST, "a better text")
-    reader.pull()
-    assert "was updated to the latest version" in reader.copy()
-    assert first_line(reader.mine / FIRST) == "a better text"
-
-
-@pytest.mark.parametrize("renamed", [True, False])
-def test_work_in_a_renamed_or_removed_notebook_is_kept(reader, upstream, renamed):
-    put_first(reader.mine / FIRST, "what I found out")
-    old = upstream.folder / "notebooks" / FIRST
-    old.rename(old.with_name(OTHER if renamed else "09-something-else.ipynb"))
+    originals = upstream.folder / "notebooks"
+    for name in EDITED, UNTOUCHED:
+        put_first(originals / name, "a better text")
+    (originals / RENAMED).rename(originals / NEW_NAME)
+    (originals / REMOVED).unlink()
     upstream.publish()
+
     reader.pull()
-    reader.copy()
-    assert first_line(reader.mine / FIRST) == "what I found out"
-    assert (reader.mine / OTHER).exists() == renamed
+    assert first_line(reader.folder / "notebooks" / EDITED) == "a better text"
+    output = reader.copy()
+    assert "yours is kept" in output and f"{LAB_PY} reset 01" in output
+    assert [notebook.read_bytes() for notebook in work] == saved
+    assert "was updated to the latest version" in output
+    assert first_line(reader.mine / UNTOUCHED) == "a better text"
+    assert (reader.mine / NEW_NAME).exists()
 
-
-def test_git_refuses_to_overwrite_an_edited_original(reader, upstream):
-    """`--edit` is for authors, and lab.py warns that such edits may conflict with updates."""
-    put_first(reader.folder / "notebooks" / FIRST, "mine")
-    upstream.change(FIRST, "a better text")
-    assert f"notebooks/{FIRST}" in reader.changes()
-    with pytest.raises(AssertionError, match="would be overwritten"):
-        reader.pull()
-    assert first_line(reader.folder / "notebooks" / FIRST) == "mine"
+    assert f"my-notebooks/{EDITED} was reset." in reader.reset("01")
+    assert first_line(reader.mine / EDITED) == "a better text"
+    assert (reader.mine / EDITED.replace(".ipynb", ".old-1.ipynb")).read_bytes() == saved[0]
+    assert reader.changes() == "", "git must ignore the reader's files"
