@@ -10,6 +10,7 @@ from redis import RedisError
 import labkit
 from lockcourse.demonstration import demonstrate
 from lockcourse.publish.browser.definitions import needed
+from locklab import replay
 from tests.notebooks.contents import NOTEBOOKS, sources
 from tests.notebooks.test_execution import run_cell
 
@@ -53,18 +54,25 @@ def test_an_extra_read_changes_no_verdict(path, index, monkeypatch, slow_machine
     results = []
 
     def both(worker, schedule, **settings):
-        for each in worker, reading_first(worker):
-            results.append(demonstrate(each, schedule, **settings))
-        assert str(results[0].trace.schedule) == schedule.removesuffix(" ...")
+        if settings.get("should_fail") or "live_or_recorded" in code[index]:
+            original = demonstrate(worker, schedule, **settings)
+            assert not original.caption
+            trace, expected = original.trace, verdict(original)
+        else:  # nbval runs the search of the unedited code.
+            program = {key: settings.get(key) for key in ("setup", "check", "workers")}
+            trace, expected = replay(worker, schedule, **program), "No schedule fails"
+        assert str(trace.schedule) == schedule.removesuffix(" ...")
         if "live_or_recorded" not in code[index]:
-            assert settings.get("should_fail", False) == bool(results[0].trace.broken)
-        return results[0]
+            assert settings.get("should_fail", False) == bool(trace.broken)
+        edited = demonstrate(reading_first(worker), schedule, **settings)
+        results.append((expected, edited))
+        return edited
 
     monkeypatch.setattr(labkit, "demonstrate", both)
     monkeypatch.setattr(labkit, "live_or_recorded", lambda experiment, needs: experiment())
     code = sources(path, "code")
     program = "\n".join(ast.unparse(each.node) for each in needed(code[index], code[:index]))
     run_cell(program, f"<{path.name}, {index}>", {"__name__": "__main__"})
-    original, edited = results
-    assert verdict(edited) == verdict(original) != "Undecided", edited
-    assert not original.caption and "steps" in edited.caption
+    ((expected, edited),) = results
+    assert verdict(edited) == expected != "Undecided", edited
+    assert "steps" in edited.caption

@@ -59,9 +59,7 @@ def test_the_lock_and_redis_pys_own_work_on_a_real_server(redis_server, capsys):
 
 @pytest.mark.needs("postgresql", "mysql")
 def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
-    hour, code = chapter_on_mysql("one")
-    for source, name in code:
-        run_cell(source, name, vars(hour))
+    hour = chapter_on_mysql("one")
     invariants = [hour.credit_adds_up, only_the_owner_releases.on("lock:credit")]
     assert explore(hour.buy_with_fence, setup=hour.with_fence, check=invariants).verdict == HOLDS
 
@@ -72,7 +70,7 @@ def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
         (hour.buy_without_lock, hour.paid_once, "", VIOLATED),
         (hour.pay, hour.paid_once, "!?", HOLDS),
     ]:
-        result = explore(worker, setup=hour.with_payments, check=check, faults=faults)
+        result = explore(worker, setup=hour.with_payments, check=check, faults=faults, first=True)
         assert result.verdict == expected, worker.__name__
 
     hour.CUSTOMERS.append("UPDATE customers SET credit = 20")

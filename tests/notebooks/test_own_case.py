@@ -21,8 +21,8 @@ on_each_database = pytest.mark.parametrize(
     "choice",
     [
         pytest.param("postgresql", marks=pytest.mark.needs("postgresql")),
-        pytest.param("mariadb", marks=[pytest.mark.needs("mariadb"), pytest.mark.slow]),
-        pytest.param("mysql", marks=[pytest.mark.needs("mysql"), pytest.mark.slow]),
+        pytest.param("mariadb", marks=[pytest.mark.needs("mariadb"), pytest.mark.stack("mariadb")]),
+        pytest.param("mysql", marks=[pytest.mark.needs("mysql"), pytest.mark.stack("mysql")]),
     ],
 )
 
@@ -89,7 +89,7 @@ def test_a_timestamp_does_not_keep_a_lock_that_waits_from_expiring():
     """Its deadlines come before the lease ends, and the waiter's polling enlarges the search."""
     (waiting,) = (block for block in code_blocks(GUIDE, "python") if "blocking_timeout" in block)
     edits = [
-        ("explore(with_my_lock", f"{waiting}\nexplore(with_my_lock"),
+        ("explore(with_my_lock", f"{waiting}\nexplore(with_my_lock, first=True"),
         ("VARCHAR(20))", "VARCHAR(20), created_at TIMESTAMP DEFAULT NOW(), updated_at TIMESTAMP)"),
         (
             '= ? WHERE id = 7", me.name',

@@ -59,7 +59,8 @@ def test_without_the_second_check_it_is_built_twice(shop):
         "Cache::remember('report', 300, $buildReport)",
         "tap($buildReport(), fn ($new) => Cache::put('report', $new, 300))",
     )
-    verify_call(shop, "laravel", request(code), "--pauses", "0").expect("violated", "API_URL/")
+    search = verify_call(shop, "laravel", request(code), "--pauses", "0", "--first")
+    search.expect("violated", "API_URL/")
 
 
 def test_an_old_report_is_served_while_one_request_rebuilds_it(shop):

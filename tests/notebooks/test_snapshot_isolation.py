@@ -1,8 +1,8 @@
 """The chapters' fixes get no error 1020 with MariaDB's default, `innodb_snapshot_isolation`."""
 
-from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
+from operator import attrgetter
 from typing import Any
 
 import pytest
@@ -23,13 +23,14 @@ SOLUTIONS = {
     for code in code_blocks(path, "python")
     if "my_database()" in code and "BEGIN" in code
 }
-PHP_GRADERS = {
-    "05-gift-card": exercises.ch05.cash_in_gift_card,
-    "05b-keep-one-card": exercises.ch05b.keep_one_card,
-    "05b-transfer": exercises.ch05b.transfer_credit,
-    "06-credit": exercises.ch06.credit_return,
-    "08-cancel": exercises.ch08.cancel_once,
-    "10-returns": exercises.ch10.returns_webhook,
+#: The file in notebooks/php/solutions that has the same statements.
+IN_PHP = {
+    "ch05.cash_in_gift_card": "05-gift-card",
+    "ch05b.keep_one_card": "05b-keep-one-card",
+    "ch05b.transfer_credit": "05b-transfer",
+    "ch06.credit_return": "06-credit",
+    "ch08.cancel_once": "08-cancel",
+    "ch10.returns_webhook": "10-returns",
 }
 
 
@@ -48,23 +49,26 @@ def grade(source: str) -> Any:
     return names["mark"]
 
 
-@pytest.mark.parametrize("name", SOLUTIONS)
-def test_python_solution(name: str) -> None:
-    mark = grade(SOLUTIONS[name])
+@pytest.mark.parametrize(
+    "language",
+    [
+        pytest.param("python", marks=pytest.mark.stack("python", preferred=True)),
+        pytest.param("php", marks=[pytest.mark.stack("php"), pytest.mark.needs("php")]),
+    ],
+)
+@pytest.mark.parametrize("name", SOLUTIONS | IN_PHP)
+def test_a_solution_passes(name: str, language: str) -> None:
+    if language == "python":
+        mark = grade(SOLUTIONS[name])
+    else:
+        source = (ROOT / f"notebooks/php/solutions/{IN_PHP[name]}.php").read_text("utf-8")
+        mark = attrgetter(name)(exercises)(source, database="mariadb")
     assert mark.solved, mark
 
 
 def test_a_return_fails_without_the_early_lock_on_its_product() -> None:
     source = SOLUTIONS["ch10.returns_webhook"].replace(' FOR UPDATE", product_id', '", product_id')
     assert "1020" in str(grade(source))
-
-
-@pytest.mark.needs("php")
-@pytest.mark.parametrize(("name", "grader"), PHP_GRADERS.items())
-def test_php_solution(name: str, grader: Callable[..., Any]) -> None:
-    source = (ROOT / f"notebooks/php/solutions/{name}.php").read_text("utf-8")
-    mark = grader(source, database="mariadb")
-    assert mark.solved, mark
 
 
 @pytest.mark.parametrize("lock_first", [True, False])
