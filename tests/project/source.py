@@ -11,6 +11,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 LOCKLAB = ROOT / "locklab"
 PACKAGES = ("labkit", "lockcourse", "locklab")
+PAGE_DATA = "lockcourse/checklist/web/page.packed"
 
 
 def project_files() -> list[Path]:
@@ -33,6 +34,14 @@ def copy_project(folder: Path) -> None:
         shutil.copy(file, copy)
 
 
+def copy_page_data(folder: Path) -> None:
+    """Give a copy of the project the checklist's rendered data, so that its build can reuse it."""
+    from lockcourse.checklist.web.data import packed
+
+    packed()
+    shutil.copy(ROOT / PAGE_DATA, folder / PAGE_DATA)
+
+
 def is_django_listing(path: Path) -> bool:
     """Readers paste these into an application. They cannot be imported outside one."""
     names = ("django_orm.py", "models.py")
@@ -42,6 +51,14 @@ def is_django_listing(path: Path) -> bool:
 def modules() -> list[Path]:
     paths = (path for package in PACKAGES for path in (ROOT / package).rglob("*.py"))
     return sorted(path for path in paths if not is_django_listing(path))
+
+
+def statements(node: ast.AST) -> Iterator[ast.AST]:
+    """Like `ast.walk`, but faster, because it does not enter expressions."""
+    yield node
+    for field in ("body", "orelse", "finalbody", "handlers", "cases"):
+        for child in getattr(node, field, ()):
+            yield from statements(child)
 
 
 def lines_of_code(code: str) -> set[int]:
@@ -61,7 +78,7 @@ def lines_of_code(code: str) -> set[int]:
     for token in tokenize.generate_tokens(io.StringIO(code).readline):
         if token.type not in layout:
             lines.update(range(token.start[0], token.end[0] + 1))
-    for node in ast.walk(ast.parse(code)):
+    for node in statements(ast.parse(code)):
         documented = ast.Module | ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
         if isinstance(node, documented) and ast.get_docstring(node) is not None:
             docstring = node.body[0]
@@ -71,7 +88,7 @@ def lines_of_code(code: str) -> set[int]:
 
 def long_functions(code: str, most: int) -> Iterator[str]:
     """Functions of more than so many lines of code, as `name (lines)`."""
-    for node in ast.walk(ast.parse(code)):
+    for node in statements(ast.parse(code)):
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
             span = set(range(node.lineno, (node.end_lineno or 0) + 1))
             if len(span) > most and (lines := len(lines_of_code(code) & span)) > most:

@@ -11,7 +11,6 @@ from tests.requirements import linux_only
 
 PROMPT = ">>> "
 MARKS = {
-    "locklab.programs.worker": pytest.mark.slow,  # it starts programs
     "locklab.programs.determinism.clock": linux_only("virtual time"),
     "locklab.programs.web.request_worker": linux_only("checking a request"),
 }

@@ -18,7 +18,7 @@ from tests.project.packages import (
     pip_packages,
     requirements,
 )
-from tests.project.source import PACKAGES, ROOT, modules
+from tests.project.source import PACKAGES, ROOT, modules, statements
 
 PLAN = {"jupyterlab", "redis", "fakeredis", "ipywidgets", "matplotlib", "nbval"}
 CONDA_FILES = ("environment.yml", "binder/environment.yml")
@@ -87,7 +87,7 @@ def test_the_lock_file_has_hashes_and_no_urls():
 def imported(code: str) -> set[str]:
     """The top names of the modules that this code imports."""
     modules: set[str] = set()
-    for node in ast.walk(ast.parse(code)):
+    for node in statements(ast.parse(code)):
         if isinstance(node, ast.Import):
             modules |= {alias.name.partition(".")[0] for alias in node.names}
         elif isinstance(node, ast.ImportFrom) and not node.level:

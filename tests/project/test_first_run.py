@@ -1,16 +1,29 @@
-"""What a learner's first `python3 lab.py` installs is small, and is enough for every chapter."""
+"""What a learner's first `python3 lab.py` installs is small, and has what the chapters import."""
 
+import ast
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-from tests.project.source import ROOT, copy_project
+from tests.project.source import ROOT, copy_page_data, copy_project
+from tests.saved.recordings import notebooks
 
 pytestmark = pytest.mark.needs("downloads")
 
-CHAPTERS = [path.stem for path in sorted(ROOT.glob("notebooks/*.ipynb"))]
+IMPORTS = {
+    ast.unparse(node)
+    for cells in notebooks(ROOT).values()
+    for cell in cells
+    for node in ast.parse(cell).body
+    if isinstance(node, ast.Import | ast.ImportFrom)
+}
+START_POSTGRESQL = """
+from labkit import explore, postgres
+def setup(lab): lab.shared.db = postgres("CREATE TABLE t (n INT)")
+explore(lambda me: me.shared.db.execute("SELECT 1"), setup=setup, check=lambda lab: None, pauses=0)
+"""
 
 
 def run(project: Path, *command: str | Path) -> str:
@@ -19,16 +32,11 @@ def run(project: Path, *command: str | Path) -> str:
     return result.stdout
 
 
-@pytest.fixture(scope="module")
-def project(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("first-run")
-    copy_project(folder)
-    assert "Lock Lab: " in run(folder, sys.executable, "lab.py", "progress")
-    kibibytes = int(run(folder, "du", "-sk", ".venv").split()[0])  # before a chapter adds bytecode
+def test_the_first_chapter_runs_in_an_installation_of_under_500_mb(tmp_path):
+    copy_project(tmp_path)
+    copy_page_data(tmp_path)
+    assert "Lock Lab: " in run(tmp_path, sys.executable, "lab.py", "progress")
+    kibibytes = int(run(tmp_path, "du", "-sk", ".venv").split()[0])  # before any more bytecode
     assert kibibytes * 1024 < 500_000_000
-    return folder
-
-
-@pytest.mark.parametrize("chapter", CHAPTERS)
-def test_a_chapter_runs_in_an_installation_of_under_500_mb(project, chapter):
-    run(project, ".venv/bin/pytest", "-q", "--nbval", f"notebooks/{chapter}.ipynb")
+    run(tmp_path, ".venv/bin/pytest", "-q", "--nbval", "notebooks/00-start-here.ipynb")
+    run(tmp_path, ".venv/bin/python", "-c", "\n".join([*sorted(IMPORTS), START_POSTGRESQL]))

@@ -13,7 +13,7 @@ import pytest
 
 import labkit.ttl
 import locklab
-from tests.project.source import LOCKLAB, PACKAGES, ROOT, modules
+from tests.project.source import LOCKLAB, PACKAGES, ROOT, modules, statements
 from tests.saved.recordings import notebooks
 
 HEAVY = {"redis", "fakeredis", "matplotlib", "ipywidgets", "greenlet", "numpy", "IPython"}
@@ -51,7 +51,7 @@ TABLE = {
 
 def imported_names(code, package):
     """Yield the full name of everything that the code imports, also inside functions."""
-    for node in ast.walk(ast.parse(code)):
+    for node in statements(ast.parse(code)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom):

@@ -25,10 +25,10 @@ ALLOWED = {
 }
 
 
-def private_names_used(tree: ast.AST) -> set[str]:
+def private_names_used(nodes: list[ast.AST]) -> set[str]:
     """Return the private names that a module imports or accesses as attributes."""
     names: set[str] = set()
-    for node in ast.walk(tree):
+    for node in nodes:
         if isinstance(node, ast.Attribute):
             names.add(node.attr)
         elif isinstance(node, ast.Import | ast.ImportFrom):
@@ -37,10 +37,10 @@ def private_names_used(tree: ast.AST) -> set[str]:
     return {name for name in names if PRIVATE.fullmatch(name)} - ALLOWED
 
 
-def defined(tree: ast.AST) -> set[str]:
+def defined(nodes: list[ast.AST]) -> set[str]:
     """Return the names that a module defines, assigns or passes as keyword arguments."""
     names: set[str] = set()
-    for node in ast.walk(tree):
+    for node in nodes:
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
             names.add(node.name)
         elif isinstance(node, ast.Name | ast.Attribute) and isinstance(node.ctx, ast.Store):
@@ -52,21 +52,23 @@ def defined(tree: ast.AST) -> set[str]:
 
 @pytest.mark.slow
 def test_no_other_file_uses_private_names_of_other_packages():
-    trees = {path: ast.parse(path.read_text("utf-8")) for path in modules()}
-    wrappers = trees.pop(PRIVATE_APIS)
-    own = set().union(*map(defined, trees.values()))
-    foreign = {
-        path.name: names - own
-        for path, tree in trees.items()
-        if (names := private_names_used(tree)) - own
-    }
+    used, own = {}, set()
+    for path in modules():
+        if re.search(r"\b_(?!_)\w", code := path.read_text("utf-8")):
+            nodes = list(ast.walk(ast.parse(code)))
+            used[path] = private_names_used(nodes)
+            if path != PRIVATE_APIS:
+                own |= defined(nodes)
+    wrapped = used.pop(PRIVATE_APIS)
+    foreign = {path.name: names - own for path, names in used.items() if names - own}
     assert foreign == {}, f"move these uses to {PRIVATE_APIS.name}"
-    assert len(private_names_used(wrappers) - own) > 20
+    assert len(wrapped - own) > 20
 
 
 def test_private_attributes_and_imports_are_detected():
     tree = ast.parse("import _a\nfrom b._c import _d\nself._own = x._e.__f\ny._replace()\n")
-    assert private_names_used(tree) - defined(tree) == {"_a", "_c", "_d", "_e"}
+    nodes = list(ast.walk(tree))
+    assert private_names_used(nodes) - defined(nodes) == {"_a", "_c", "_d", "_e"}
 
 
 def overridden(cls: type) -> set[str]:

@@ -26,13 +26,14 @@ def test_reports_no_problem(command):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("package", [locklab, labkit])
-def test_no_public_name_is_any_to_mypy(package, tmp_path):
+def test_no_public_name_is_any_to_mypy(tmp_path):
     """This reuses mypy's cache. It is in this file so that two runs never write to it at once."""
-    names = [f"{package.__name__}.{name}" for name in package.__all__]
+    names = [
+        f"{package.__name__}.{name}" for package in (locklab, labkit) for name in package.__all__
+    ]
     script = tmp_path / "usage.py"
     script.write_text(
-        "\n".join([f"import {package.__name__}", *(f"reveal_type({name})" for name in names)])
+        "\n".join(["import labkit, locklab", *(f"reveal_type({name})" for name in names)])
     )
     types = re.findall(r'Revealed type is "(.*)"', run("mypy", script))
     assert [name for name, type_ in zip(names, types, strict=True) if type_ == "Any"] == []
