@@ -1,16 +1,15 @@
 """A check uses a Laravel application's own connection, and sees its emails and scheduled tasks."""
 
-import os
 import shutil
 import socket
 import subprocess
-import sys
 
 import pytest
 
 from locklab.programs.laravel.connection import Connection, find_connection
 from locklab.programs.laravel.task_log import TaskLog
 from locklab.programs.setup_commands import output_of
+from tests.locklab.programs.test_page import typed  # noqa: F401 (a fixture)
 from tests.locklab.programs.web.test_laravel_defaults import edit
 from tests.project.source import ROOT
 
@@ -68,10 +67,17 @@ def define(shop, work, schedule=""):
     )
 
 
-def explore(*words, **variables):
-    command = [sys.executable, "-m", "locklab", "explore", *words, "--pauses=0"]
-    result = subprocess.run(command, capture_output=True, text=True, env=os.environ | variables)
-    return " ".join((result.stdout + result.stderr).split())
+@pytest.fixture
+def explore(typed, shop, monkeypatch):  # noqa: F811
+    monkeypatch.chdir(shop)
+
+    def run(*words, **variables):
+        for name, value in variables.items():
+            monkeypatch.setenv(name, value)
+        output, _ = typed(["explore", *words, "--pauses=0"])
+        return " ".join((output.out + output.err).split())
+
+    return run
 
 
 def run_in_sandbox(command):
@@ -93,17 +99,17 @@ def test_the_default_connection_is_kept_if_it_speaks_the_protocol(
 
 
 @pytest.mark.needs("mariadb")
-def test_the_setup_and_the_workers_use_that_connection(shop):
+def test_the_setup_and_the_workers_use_that_connection(shop, explore):
     (shop / ".env").write_text("DB_CONNECTION=main\n")
     (shop / "schema.sql").write_text("CREATE TABLE seats (id SERIAL PRIMARY KEY, seat INT);")
     options = "php artisan work", "--sql=schema.sql", "--dialect=mariadb"
     define(shop, "DB::getName() === 'main' or exit(9); DB::table('seats')->insert(['seat' => 7]);")
-    report = explore(*options, "--setup=php artisan work")
+    report = explore(*options, "--setup=php artisan work", "--workers=A")
     assert "PASSED" in report and "READ COMMITTED" in report, report
 
 
 @pytest.mark.needs("mariadb")
-def test_a_request_that_uses_only_another_database_is_undecided(shop):
+def test_a_request_that_uses_only_another_database_is_undecided(shop, explore):
     (shop / "schema.sql").write_text("CREATE TABLE seats (id SERIAL PRIMARY KEY, seat INT);")
     route = "Route::post('/credit', fn () => DB::connection('ledger')->table('entries')->count());"
     (shop / "routes/api.php").write_text(FACADES + route)
@@ -115,7 +121,7 @@ def test_a_request_that_uses_only_another_database_is_undecided(shop):
     ), report
 
 
-def test_an_email_of_a_scheduled_command_is_captured_and_no_cache_file_changes(shop):
+def test_an_email_of_a_scheduled_command_is_captured_and_no_cache_file_changes(shop, explore):
     define(shop, RACE % SEND, "$schedule->command('work');")
     subprocess.run(["php", "artisan", "--version"], check=True, capture_output=True)
     caches = {path: path.read_bytes() for path in shop.glob("bootstrap/cache/*.php")}
@@ -124,7 +130,7 @@ def test_an_email_of_a_scheduled_command_is_captured_and_no_cache_file_changes(s
     assert caches and caches == {path: path.read_bytes() for path in caches}
 
 
-def test_a_logged_email_counts_once_and_listeners_work_as_usual(shop):
+def test_a_logged_email_counts_once_and_listeners_work_as_usual(shop, explore):
     listeners = """
         Event::listen(fn (MessageSending $sending) => $sending->message->getTo() ? null : false);
         Event::listen(fn (MessageSent $sent) => Cache::increment('sent'));"""
@@ -136,30 +142,25 @@ def test_a_logged_email_counts_once_and_listeners_work_as_usual(shop):
     assert not list(shop.glob("storage/logs/*.log"))
 
 
-@pytest.mark.parametrize(
-    ("send", "expected"),
-    [
-        (SEND.replace("Mail::", "Mail::mailer('array')->"), TWICE),
-        (SEND.replace("->to(", "->bcc("), TWICE),
-        (SEND.replace("->subject('Sold out')", ""), TWICE.replace("Sold out", "(no subject)")),
-    ],
-)
-def test_an_email_of_a_request_is_captured(send, expected, shop):
+def test_an_email_of_a_request_is_captured_from_any_mailer_and_with_only_a_bcc(shop, explore):
+    send = "Mail::mailer('array')->raw('More, please.', fn ($mail) => $mail->bcc('a@example.test'))"
     route = f"Route::post('/buy', function () {{ {RACE % send} }});"
     (shop / "routes/api.php").write_text(FACADES + route)
     report = explore("POST /api/buy", "--app=public/index.php")
-    assert report.startswith(expected), report
+    assert report.startswith(TWICE.replace("Sold out", "(no subject)")), report
 
 
-def test_an_email_of_a_queued_job_is_captured(shop):
+def test_an_email_of_a_queued_job_is_captured(shop, explore):
     job = f"class Sell {{ function handle() {{ {RACE % SEND} }} }}"
     define(shop, "app('queue')->push(new Sell); app('queue')->push(new Sell);", job)
-    report = explore("php artisan queue:work", "--setup=php artisan work", QUEUE_CONNECTION="redis")
+    report = explore(
+        "php artisan queue:work --once", "--setup=php artisan work", QUEUE_CONNECTION="redis"
+    )
     assert report.startswith(TWICE), report
 
 
 @pytest.mark.needs("mariadb")
-def test_a_notification_still_writes_its_row(shop):
+def test_a_notification_still_writes_its_row(shop, explore):
     (shop / "schema.sql").write_text(
         "CREATE TABLE notifications (id CHAR(36) PRIMARY KEY, type TEXT, notifiable_type TEXT, "
         "notifiable_id INT, data TEXT, read_at DATETIME, created_at DATETIME, updated_at DATETIME);"
@@ -178,7 +179,7 @@ def test_a_notification_still_writes_its_row(shop):
             }
         }"""
     define(shop, "(new Buyer)->notify(new SoldOut);", classes)
-    options = "--sql=schema.sql", "--dialect=mariadb", "--dry-run", "--trace"
+    options = "--sql=schema.sql", "--dialect=mariadb", "--dry-run", "--trace", "--workers=A"
     report = explore("php artisan work", *options)
     assert 'the email "Sold Out"' in report and "insert into `notifications`" in report, report
 
@@ -188,14 +189,14 @@ def test_a_page_renders_without_built_assets(shop):
     assert "/build/app.js" in run_in_sandbox("php artisan work")[-1]
 
 
-def test_a_setup_can_clear_the_caches_and_then_use_its_smtp_transport(shop):
+def test_a_setup_can_clear_the_caches_and_then_use_its_smtp_transport(shop, explore):
     define(shop, f"Cache::increment('sold'); {SEND}; Mail::getSymfonyTransport()->stop();")
     setup = "sh -c 'php artisan clear-compiled; php artisan package:discover; php artisan work'"
-    report = explore("php artisan work", "--setup", setup)
+    report = explore("php artisan work", "--setup", setup, "--workers=A")
     assert report.startswith("PASSED"), report
 
 
-def test_a_scheduled_command_that_crashes_is_the_first_doubt(shop):
+def test_a_scheduled_command_that_crashes_is_the_first_doubt(shop, explore):
     # The second server finds the lock that the first has left, and exits with 0.
     crash = "Cache::lock('rates', 60)->get() && throw new Exception('RATES_FILE is not set');"
     define(shop, crash, "$schedule->command('work');")
@@ -205,13 +206,15 @@ def test_a_scheduled_command_that_crashes_is_the_first_doubt(shop):
     )
 
 
-def test_a_task_that_crashes_before_any_connection_is_named(shop):
+def test_a_task_that_crashes_before_any_connection_is_named(shop, explore):
     define(shop, "", "$schedule->call(fn () => 1); $schedule->call(fn () => intdiv(1, 0));")
     for options in [], ["--dry-run"]:
-        assert "DivisionByZeroError: Division by zero" in explore(SCHEDULER, *options)
+        assert "DivisionByZeroError: Division by zero" in explore(
+            SCHEDULER, "--workers=A", *options
+        )
 
 
-def test_a_scheduled_command_may_fail_because_the_work_is_done(shop):
+def test_a_scheduled_command_may_fail_because_the_work_is_done(shop, explore):
     define(
         shop,
         "return Cache::add('done', 1, 60) && app('redis')->incr('runs') ? 0 : 1;",

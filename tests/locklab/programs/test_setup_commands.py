@@ -3,8 +3,6 @@
 import contextlib
 import json
 import sqlite3
-import subprocess
-import sys
 
 import pytest
 
@@ -12,8 +10,9 @@ from locklab import replay
 from locklab.programs.isolation import seccomp
 from locklab.programs.setup_commands import SetupCommands
 from locklab.stores import mariadb, postgres
+from tests.locklab.programs.test_page import typed  # noqa: F401 (a fixture)
 
-pytestmark = [pytest.mark.needs("php"), pytest.mark.slow]
+pytestmark = pytest.mark.needs("php")
 needs_seccomp = pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp")
 
 REDIS = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS_PORT'));"
@@ -34,23 +33,25 @@ if ($db->query("SELECT stock FROM item $where")->fetchColumn() > 0)
 """
 
 
-def explore(folder, setup, worker, *options):
-    (folder / "setup.php").write_text(REDIS + setup)
-    (folder / "worker.php").write_text(REDIS + worker)
-    arguments = ["explore", "php worker.php", "--setup", "php setup.php", "--json", *options]
-    run = subprocess.run(
-        [sys.executable, "-m", "locklab", *arguments], cwd=folder, stdout=subprocess.PIPE
-    )
-    return json.loads(run.stdout)
+@pytest.fixture
+def explore(typed, tmp_path):  # noqa: F811
+    def run(setup, worker, *options):
+        (tmp_path / "setup.php").write_text(REDIS + setup)
+        (tmp_path / "worker.php").write_text(REDIS + worker)
+        words = ["explore", "php worker.php", "--setup", "php setup.php", "--json", "--first"]
+        output, _ = typed([*words, *options])
+        return json.loads(output.out)
+
+    return run
 
 
 @pytest.mark.parametrize(
     "dialect",
     [pytest.param(name, marks=pytest.mark.needs(name)) for name in ("mariadb", "postgresql")],
 )
-def test_setup_migrates_an_empty_database_once(tmp_path, dialect):
+def test_setup_migrates_an_empty_database_once(explore, tmp_path, dialect):
     options = "--dialect", dialect, "--set", "stock=1"
-    result = explore(tmp_path, DATABASE + MIGRATE, DATABASE + SELL, *options)
+    result = explore(DATABASE + MIGRATE, DATABASE + SELL, *options)
     assert result["verdict"] == "violated", result
     assert "--setup 'php setup.php'" in json.dumps(result)
     assert (tmp_path / "runs.log").read_text() == "x"
@@ -84,58 +85,58 @@ def test_reloading_replays_the_statements_with_the_same_ids(tmp_path, monkeypatc
 
 
 @pytest.mark.needs("mariadb")
-def test_trigger_created_by_the_setup_is_not_overlooked(tmp_path):
+def test_trigger_created_by_the_setup_is_not_overlooked(explore):
     trigger = "CREATE TRIGGER refill BEFORE UPDATE ON item FOR EACH ROW BEGIN DO 1; END"
     setup = f"{DATABASE}{MIGRATE} $db->exec('{trigger}');"
-    result = explore(tmp_path, setup, DATABASE + SELL, "--dialect", "mariadb", "--set", "stock=1")
+    result = explore(setup, DATABASE + SELL, "--dialect", "mariadb", "--set", "stock=1")
     assert result["verdict"] == "undecided" and "refill" in json.dumps(result), result
 
 
-def test_failed_setup_shows_its_output(tmp_path):
-    result = explore(tmp_path, 'echo "no such seeder", str_repeat("\nframe", 20); exit(4);', "")
+def test_failed_setup_shows_its_output(explore):
+    result = explore('echo "no such seeder", str_repeat("\nframe", 20); exit(4);', "")
     assert result["exit_code"] == 3
     assert "The setup command, php setup.php, has failed (exit code 4)" in result["error"]
     assert "no such seeder" in result["error"]
 
 
 @pytest.mark.needs("virtual-time")
-def test_work_that_the_setup_schedules_for_later_is_reported(tmp_path):
+def test_work_that_the_setup_schedules_for_later_is_reported(explore):
     worker = "$r->incr('runs'); if ($r->get('due') < time()) $r->set('n', $r->get('n') + 1);"
-    result = explore(tmp_path, "$r->set('due', time() + 3600);", worker, "--pauses", "0")
+    result = explore("$r->set('due', time() + 3600);", worker, "--pauses", "0")
     assert "not due" in result["warning"], result
 
 
 @pytest.mark.needs("mariadb")
-def test_malformed_batch_is_reported_as_an_error_of_the_setup(tmp_path):
-    result = explore(tmp_path, DATABASE + "$db->exec('DO 1; DO `a');", "", "--dialect", "mariadb")
+def test_malformed_batch_is_reported_as_an_error_of_the_setup(explore):
+    result = explore(DATABASE + "$db->exec('DO 1; DO `a');", "", "--dialect", "mariadb")
     assert "php setup.php, cannot continue. Its SQL is malformed at line 1" in result["error"]
 
 
 @needs_seccomp
-def test_setup_changes_only_its_own_sqlite_databases(tmp_path):
+def test_setup_changes_only_its_own_sqlite_databases(explore, tmp_path):
     file = tmp_path / "real"
     with contextlib.closing(sqlite3.connect(file)) as connection:
         connection.execute("CREATE TABLE item (id)")
     before = file.read_bytes()
     (tmp_path / "link").symlink_to(file)
     for change in "fopen('link', 'w')", "unlink('real')", "rename('own', 'real')":
-        result = explore(tmp_path, f"copy('real', 'own'); @{change};", "")
+        result = explore(f"copy('real', 'own'); @{change};", "")
         assert "real, which this check did not create" in result["error"]
         assert file.read_bytes() == before
 
 
 @pytest.mark.needs("mariadb")
-def test_collation_that_workers_would_not_get_is_rejected(tmp_path):
+def test_collation_that_workers_would_not_get_is_rejected(explore):
     sql = "ALTER DATABASE COLLATE utf8mb4_bin; CREATE DATABASE shop COLLATE utf8mb4_bin"
-    result = explore(tmp_path, f"{DATABASE} $db->exec('{sql}');", "", "--dialect", "mariadb")
+    result = explore(f"{DATABASE} $db->exec('{sql}');", "", "--dialect", "mariadb")
     assert 'shop COLLATE utf8mb4_bin" would not set' in result["error"]
 
 
 @pytest.mark.needs("postgresql")
-def test_missing_extension_is_skipped_but_a_default_isolation_level_is_rejected(tmp_path):
+def test_missing_extension_is_skipped_but_a_default_isolation_level_is_rejected(explore):
     setup = """$db->exec('BEGIN; CREATE EXTENSION "uuid-ossp";
         CREATE TABLE item (id UUID DEFAULT uuid_generate_v4()); COMMIT');
     $name = getenv('DB_DATABASE');
     $db->exec("ALTER DATABASE $name SET default_transaction_isolation = serializable");"""
-    result = explore(tmp_path, DATABASE + setup, "", "--dialect", "postgresql")
+    result = explore(DATABASE + setup, "", "--dialect", "postgresql")
     assert "sets default_transaction_isolation=serializable" in result["error"]
