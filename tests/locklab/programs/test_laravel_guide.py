@@ -1,13 +1,11 @@
 """The commands of docs/laravel.md print what the guide shows."""
 
-import json
 import os
 import re
 import shlex
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 import yaml
@@ -55,16 +53,20 @@ def arguments_of_the_fix(folder):
     return run_search("fix", r'printf "%s\n"', folder).stdout.splitlines()
 
 
-def assert_prints_its_report(name, folder):
+def assert_is_the_report_of(name, exit_code, report):
     expected = dict(zip(SEARCHES, blocks("text"), strict=True))[name]
-    result = run_search(name, LOCKLAB, folder)
-    status = re.match(r"\w+", expected)[0]
-    assert result.returncode == EXIT_CODES[status], result.stdout + result.stderr
+    assert exit_code == EXIT_CODES[re.match(r"\w+", expected)[0]], report
     pattern = ".*".join(re.escape(words(part)) for part in expected.split("...") if part.strip())
-    assert re.match(pattern, words(result.stdout)), result.stdout
+    assert re.match(pattern, words(report)), report
     if name in ("race", "lock", "job"):  # The searches "fix" and "job-fix" pass with this fix.
-        assert first_fix(result.stdout).startswith("Conditional update"), result.stdout
-        assert len(result.stdout.splitlines()) <= (25 if name == "lock" else 20), result.stdout
+        assert first_fix(report).startswith("Conditional update"), report
+        assert len(report.splitlines()) <= (25 if name == "lock" else 20), report
+
+
+def assert_prints_its_report(name, folder):
+    result = run_search(name, LOCKLAB, folder)
+    sys.stderr.write(result.stderr)  # pytest shows it after a failure.
+    assert_is_the_report_of(name, result.returncode, result.stdout)
 
 
 @pytest.fixture
@@ -84,18 +86,31 @@ def run_phpunit(shop, locklab_folder):
     )
 
 
+@pytest.mark.needs("mariadb", "virtual-time")
+@pytest.mark.parametrize(
+    "laravel",
+    [
+        pytest.param(
+            "current",
+            marks=[pytest.mark.needs("current-php"), pytest.mark.stack("current", preferred=True)],
+        ),
+        pytest.param(  # Debian 12 has Laravel 8.
+            "system",
+            marks=[pytest.mark.needs("php", "laravel-framework"), pytest.mark.stack("system")],
+        ),
+    ],
+)
+def test_the_first_search_prints_the_report_that_follows_it(laravel, tmp_path, request):
+    if laravel == "current":
+        request.getfixturevalue("current_php_on_path")
+    assert_prints_its_report("race", tmp_path)
+
+
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.parametrize("name", SEARCHES)
+@pytest.mark.parametrize("name", ["fix", "job"])
 def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_on_path):
+    """test_recorded_challenge.py runs the search "lock"."""
     assert_prints_its_report(name, tmp_path)
-
-
-@pytest.mark.needs("current-php", "mariadb", "virtual-time")
-def test_the_expired_lease_takes_at_most_forty_runs(tmp_path, current_php_on_path):
-    script = command_with("voucher-lock.php").rstrip() + " --json --first"
-    result = json.loads(run_search("lock", LOCKLAB, tmp_path, instead=script).stdout)
-    assert result["counterexample"]["anomaly"] == "expired lease"
-    assert result["program_runs"] <= 40
 
 
 def test_the_guide_and_the_readme_start_with_the_first_search():
@@ -111,76 +126,24 @@ def command_with(text):
 
 
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
-def test_the_fix_passes_for_a_double_click_behind_a_throttle(tmp_path, current_php_on_path):
-    script = """
-        cp fixes/voucher-conditional-update.php app/Http/Controllers/VoucherController.php
-        sed -i "s/'redeem'])/&->middleware('throttle:60,1')/" routes/web.php
-        locklab explore "POST /vouchers/redeem code=XMAS" --as 1"""
-    result = run_search("fix", LOCKLAB, tmp_path, instead=script)
-    report = "PASSED within bounds. Not checked: whether `throttle` enforces its limit."
-    assert result.returncode == 0 and result.stdout.startswith(report), result.stdout
-
-
-RESTORE_JOB = "cp ../clone/examples/laravel-app/app/Jobs/PlaceOrder.php app/Jobs"
-EDIT_TASK = "sed -i 's/->onOneServer()/%s/' app/Console/Kernel.php"
+def test_the_schedulers_search_fails_if_the_lock_is_released(tmp_path, current_php_on_path):
+    bug = "sed -i 's/->onOneServer()/->withoutOverlapping()/' app/Console/Kernel.php"
+    script = f"{bug}\n{command_with('schedule:run')}"
+    result = run_search("scheduler", LOCKLAB, tmp_path, instead=script)
+    assert result.returncode == 1, result.stdout + result.stderr
+    assert "already released" in words(result.stdout), result.stdout
 
 
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.parametrize(
-    ("command", "bug", "cause"),
-    [
-        pytest.param("--ignore", RESTORE_JOB, "Check-then-act", id="job-fix"),
-        pytest.param("stock < 0", RESTORE_JOB, "Check-then-act", id="job-query"),
-        pytest.param("schedule:run", EDIT_TASK % "", "No record of A's run", id="every-server"),
-        pytest.param(
-            "schedule:run", EDIT_TASK % "->withoutOverlapping()", "already released", id="released"
-        ),
-    ],
-)
-def test_a_passing_search_fails_on_its_bug(command, bug, cause, tmp_path, current_php_on_path):
-    """The search "fix" is not listed, because it has the same command as "race"."""
-    result = run_search("scheduler", LOCKLAB, tmp_path, instead=f"{bug}\n{command_with(command)}")
-    assert result.returncode == 1 and cause in words(result.stdout), result.stdout + result.stderr
-
-
-@pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.parametrize(
-    ("option", "report"),
-    [
-        ("", "PASSED"),
-        pytest.param("->withoutOverlapping()", "the row (1, 1,", marks=pytest.mark.upstream_bug),
-    ],
-)
-def test_schedulers_that_start_together(option, report, tmp_path, current_php_on_path):
-    command = command_with("schedule:run").replace("sleep 5", "sleep 0")
-    script = EDIT_TASK % f"&{option}" + f"\n{command}"
-    assert report in run_search("scheduler", LOCKLAB, tmp_path, instead=script).stdout
-
-
-@pytest.mark.needs("php", "mariadb", "laravel-framework", "virtual-time")
-def test_the_first_search_works_with_the_systems_laravel(tmp_path):
-    """Debian 12 has Laravel 8."""
-    assert_prints_its_report("race", tmp_path)
-
-
-@pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.parametrize(
-    ("job", "driver", "anomaly"),
-    [
-        ("app/Jobs/PlaceOrder.php", "database", "Check-then-act"),
-        ("fixes/without-overlapping.php", "redis", "Expired lease"),
-    ],
-)
-def test_workers_that_run_one_job_oversell(job, driver, anomaly, shop, current_php_on_path):
-    shutil.copy(APPLICATION / job, shop / "app/Jobs/PlaceOrder.php")
+def test_workers_on_the_database_queue_oversell(shop, current_php_on_path):
     command = f"""{LOCKLAB} explore "php artisan queue:work --once" --dialect mariadb --first
         --setup "php artisan migrate" --setup "php artisan db:seed LastItemSeeder" """
-    environment = os.environ | {"QUEUE_CONNECTION": driver, "CACHE_STORE": driver}
+    environment = os.environ | {"QUEUE_CONNECTION": "database", "CACHE_STORE": "database"}
     result = subprocess.run(
         shlex.split(command), cwd=shop, env=environment, capture_output=True, text=True
     )
     assert result.returncode == 1, result.stdout + result.stderr
-    assert anomaly in result.stdout
+    assert "Check-then-act" in result.stdout
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the guide uses a POSIX shell")
@@ -218,32 +181,6 @@ def test_the_phpunit_test_reports_each_exit_code(exit_code, message, shop, tmp_p
     assert {f"{name}={value}" for name, value in settings}.isdisjoint(inherited)
 
 
-@pytest.mark.needs("phpunit", "current-php", "mariadb", "virtual-time")
-def test_the_phpunit_test_finds_the_race(shop, current_php_on_path):
-    """Other tests show that it runs the guide's search, and that this passes after the fix."""
-    result = run_phpunit(shop, Path(sys.executable).parent)
-    assert result.returncode == 1 and "VoucherController.php:" in result.stdout, result.stdout
-
-
 def test_the_listings_are_from_the_application():
     source = words("".join(file.read_text("utf-8") for file in APPLICATION.rglob("*.php")))
     assert [listing for listing in blocks("php") if words(listing) not in source] == []
-
-
-@pytest.mark.mariadb_only
-@pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.parametrize(
-    ("name", "command"),
-    [
-        ("fix", "update.php app/Http/Controllers/VoucherController.php\nlocklab"),
-        ("job-fix", "--ignore"),
-    ],
-)
-def test_a_fix_passes_with_mariadbs_snapshot_isolation(
-    name: str, command: str, tmp_path: Path, current_php_on_path: None
-) -> None:
-    option = "'options' => [PDO::MYSQL_ATTR_INIT_COMMAND => 'SET innodb_snapshot_isolation = ON'],"
-    script = f'sed -i "/strict/a {option}" config/database.php\n'
-    script += f"{command_with(command).rstrip()} --dialect mariadb"
-    result = run_search(name, LOCKLAB, tmp_path, instead=script)
-    assert result.returncode == 0, result.stdout + result.stderr

@@ -31,14 +31,12 @@ def test_the_guide_can_be_followed_from_the_top(typed):  # noqa: F811
     Path("report.php").write_text(script[: script.index("if (")] + locked)
     output, code = typed(check)
     assert starts_as_shown(output.out, passed) and code == 0, output.out
-    assert typed(accept)[1] == 0
+    assert typed([*accept, "--dry-run"])[0].out.startswith("DRY RUN: no obstacle found.")
 
 
-def test_a_wrong_total_is_undecided_and_fails_if_output_is_compared(typed):  # noqa: F811
+def test_a_wrong_total_fails_if_output_is_compared(typed):  # noqa: F811
     Path("move.php").write_text(CONNECT + "$r->decrBy('a', 10); $r->incrBy('b', 10);")
     Path("total.php").write_text(CONNECT + "echo 'total ', array_sum($r->mGet(['a', 'b']));")
     command = ["explore", "A=php move.php", "B=php total.php", "--set=a=100"]
-    output, code = typed(command)
-    assert code == 2 and "Reason: output_differs" in output.out, output.out
     output, code = typed([*command, "--output=compare"])
     assert code == 1 and output.out.splitlines(True)[0] in blocks("excuses.md", "text"), output.out

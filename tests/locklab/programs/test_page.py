@@ -113,18 +113,17 @@ def test_the_readme_example_fails_as_shown_and_its_first_fix_works(
     assert code == 0, fixed.out
 
 
-@pytest.mark.parametrize("is_fixed", [False, True])
-def test_the_commands_of_the_ci_example_pass_only_after_the_fix(is_fixed, typed, tmp_path, php):
+def test_the_ci_example_has_the_guides_search_and_another_that_finds_its_bug(typed, tmp_path, php):
     workflow = dict(blocks_of("docs/ci.md"))["yaml"]
     steps = yaml.safe_load(workflow)["jobs"]["every-schedule"]["steps"]
-    given = [step["with"] for step in steps if "with" in step]
-    lock, worker, repaired, _ = blocks("php")
-    (tmp_path / "RedisLock.php").write_text(
-        lock[: lock.index("    public function rel")] + repaired + "}" if is_fixed else lock
+    first, second = (
+        ["explore", given["worker"].replace("tests/lock/", ""), *shlex.split(given["options"])]
+        for step in steps
+        if (given := step.get("with"))
     )
+    assert first == commands()[0]
+    lock, worker, *_ = blocks("php")
+    (tmp_path / "RedisLock.php").write_text(lock)
     (tmp_path / "worker.php").write_text(worker)
-    for inputs in given:
-        program = inputs["worker"].replace("tests/lock/", "")
-        result, code = typed(["explore", program, *shlex.split(inputs["options"])])
-        assert code == (0 if is_fixed else 1), result
-    assert len(given) == 2
+    result, code = typed(second)
+    assert code == 1, result

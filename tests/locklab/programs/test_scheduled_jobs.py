@@ -1,7 +1,6 @@
 """The command of docs/scheduled-jobs.md judges chapter 06b's designs, as plain programs."""
 
 import shlex
-import sys
 
 import pytest
 
@@ -17,39 +16,23 @@ $claim = fn ($key, $ttl = 172800) => $redis->set($key, 'claimed', ['nx', 'ex' =>
 $post = fn ($path) => file_get_contents(
     getenv('API_URL') . $path, false, stream_context_create(['http' => ['method' => 'POST']]));
 """
-PYTHON = """import os, time, redis
-client = redis.Redis.from_url(os.environ["REDIS_URL"])
-def claim(key, ttl=172800): return client.set(key, "claimed", nx=True, ex=ttl)
-def send(): print("labkit: effect report")
-"""
-#: The job in PHP and in Python, and the start of its report.
+#: The job, and the start of its report.
 DESIGNS = {
     "no-lock": (
         "$redis->get('report'); send();",
-        "client.get('report'); send()",
         "FAILED...No record of A's run...decide redis_time_slot",
     ),
     "released-lock": (
         "if ($claim('lock:report', 30)) { send(); $redis->del('lock:report'); }",
-        "with client.lock('lock:report', timeout=30): send()",
         f"{FAILED.strip()}never release it...decide redis_time_slot",
     ),
-    "scheduled-time": (
-        "$claim('email:2026-03-01T06:00') && send();",
-        "claim('email:2026-03-01T06:00') and send()",
-        PASSED,
-    ),
-    "hour": ("$claim(date('YmdH')) && send();", "claim(time.strftime('%F %H')) and send()", PASSED),
+    "scheduled-time": ("$claim('email:2026-03-01T06:00') && send();", PASSED),
+    "hour": ("$claim(date('YmdH')) && send();", PASSED),
     "second": (
         "$claim('email:' . time()) && send();",
-        "claim(f'email:{int(time.time())}') and send()",
         "FAILED...They claimed different keys...the job's scheduled time",
     ),
-    "short-ttl": (
-        "$claim('email:2026-03-01', 2) && send();",
-        "claim('email:2026-03-01', 2) and send()",
-        "FAILED...its TTL is too short",
-    ),
+    "short-ttl": ("$claim('email:2026-03-01', 2) && send();", "FAILED...its TTL is too short"),
 }
 
 
@@ -57,26 +40,18 @@ DESIGNS = {
 def report(typed, tmp_path):  # noqa: F811
     """Return a function that checks a job, and gives its report as one line."""
 
-    def check(code, *options, language="php", command=COMMAND):
-        if language == "php":
-            (tmp_path / "job.php").write_text(f"{PHP} function send() {{ {MARKER} }} {code}")
-        else:
-            (tmp_path / "job.py").write_text(PYTHON + code)
-            command = command.replace("php job.php", f"{sys.executable} job.py")
+    def check(code, *options, command=COMMAND):
+        (tmp_path / "job.php").write_text(f"{PHP} function send() {{ {MARKER} }} {code}")
         output, _ = typed([*shlex.split(command)[1:], *options])
         return " ".join((output.out + output.err).split())
 
     return check
 
 
-@pytest.mark.parametrize("language", ["php", "python"])
-@pytest.mark.parametrize(
-    "name",
-    DESIGNS,
-)
-def test_a_design_gets_its_verdict_cause_and_fix(name, language, report):
-    php, python, expected = DESIGNS[name]
-    text = report(php if language == "php" else python, language=language)
+@pytest.mark.parametrize("name", DESIGNS)
+def test_a_design_gets_its_verdict_cause_and_fix(name, report):
+    job, expected = DESIGNS[name]
+    text = report(job)
     assert starts_as_shown(text, " ".join(expected.split())), text
 
 

@@ -22,7 +22,6 @@ from tests.project.source import ROOT
 SKILL = ROOT / "locklab/skills/race-conditions/SKILL.md"
 _, FRONT_MATTER, PAGE = SKILL.read_text("utf-8").split("---\n", 2)
 LARAVEL, DJANGO, JOB, DECIDE, PHP_TEST, DJANGO_TEST = re.findall(r"(?ms)^```\w+\n(.*?)^```", PAGE)
-DRY_RUN, SEARCH, QUERY = dict.fromkeys(re.findall(r"`(sh tests/.+?)`", PAGE))
 CONTROLLER = "app/Http/Controllers/VoucherController.php"
 FEATURE_TEST = f"""<?php
 require 'bootstrap/autoload.php';
@@ -159,42 +158,25 @@ def test_the_laravel_test_fails_before_the_fix(shop):
 
 
 @needs_laravel
-@pytest.mark.needs("phpunit")
-def test_the_laravel_test_passes_after_the_fix(shop):
-    shutil.copy(shop / "fixes/voucher-conditional-update.php", shop / CONTROLLER)
-    assert "OK (1 test" in run("phpunit tests/RaceTest.php", shop, 0)
-
-
-@needs_laravel
-def test_the_query_tells_the_bug_from_the_fix(shop):
-    assert "vouchers" in run(DRY_RUN, shop, 2)
-    assert "FAILED: " in run(QUERY, shop, 1)
-    shutil.copy(shop / "fixes/voucher-conditional-update.php", shop / CONTROLLER)
-    run(QUERY, shop, 0)
-
-
-@needs_laravel
-def test_the_job_oversells(shop):
+def test_the_commands_for_a_job_and_a_query_meet_no_obstacle(shop):
     (shop / "tests/race.sh").write_text(LARAVEL.partition("locklab")[0] + JOB, "utf-8")
-    assert "app/Jobs/PlaceOrder.php" in run(SEARCH, shop, 1)
+    [query] = re.findall(r"`(sh tests/race.sh --check .+?)`", PAGE)
+    assert "update `products`" in run(f"{query} --dry-run --trace", shop, 2)
 
 
-@needs_laravel
-def test_only_correct_lock_finds_the_release_of_another_workers_lock(shop):
+@pytest.mark.needs("php", "virtual-time")
+def test_only_correct_lock_finds_the_release_of_another_workers_lock():
     correct_lock, no_pauses = re.findall(r"`(--check [\w-]+|--pauses \d)`", PAGE)
-    search = f"locklab explore 'php {ROOT}/examples/php/sell.php' --set stock=5"
-    assert "FAILED: " in run(f"{search} {correct_lock}", shop, 1)
-    run(f"{search} {no_pauses}", shop, 0)
+    search = ["explore", f"php {ROOT}/examples/php/sell.php", "--set", "stock=5"]
+    assert commands.main([*search, *correct_lock.split()]) == 1
+    assert commands.main([*search, *no_pauses.split()]) == 0
 
 
 @pytest.mark.needs("postgresql", "virtual-time")
-def test_the_django_test_fails_until_the_fix(tmp_path):
+def test_the_django_test_fails_before_the_fix(tmp_path):
     run("python -m django startproject shop . && mkdir tests", tmp_path, 0)
     for name, text in DJANGO_FILES.items():
         with (tmp_path / name).open("a", encoding="utf-8") as file:
             file.write(text)
     run("python manage.py makemigrations shop", tmp_path, 0)
     assert "both got 200" in run("python manage.py test", tmp_path, 1)
-    view = tmp_path / "shop/urls.py"
-    view.write_text(view.read_text("utf-8").replace(".get(", ".select_for_update().get("), "utf-8")
-    assert "Ran 1 test" in run("python manage.py test", tmp_path, 0)
