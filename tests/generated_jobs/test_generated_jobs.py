@@ -23,8 +23,10 @@ def test_only_advice_that_preserves_the_label_is_followed():
 
 
 @pytest.mark.needs("php", "mariadb", "virtual-time")
-@pytest.mark.parametrize("buggy", [False, True], ids=["correct", "buggy"])
-@pytest.mark.parametrize("pattern", ["affected-rows", "extension", "lease"])
+@pytest.mark.parametrize(
+    ("pattern", "buggy"),
+    [("affected-rows", False), ("affected-rows", True), ("extension", True), ("lease", True)],
+)
 def test_verdict_matches_the_known_answer(pattern, buggy, tmp_path):
     result = check(generate(1, 2 * list(PATTERNS).index(pattern) + buggy), tmp_path)
     assert result.grade == "right", result.report

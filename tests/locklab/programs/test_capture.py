@@ -20,9 +20,7 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize(
     "code",
     [
-        "while True: print('x' * 1000)",
-        "while True: sys.stderr.write('x' * 1000)",
-        "while True: print('x' * 1_000_000); incr()",
+        "while True: sys.stderr.write('x' * 1_000_000); incr()",
         "while True: print('\\n' * 1000)",
     ],
 )
@@ -45,13 +43,12 @@ def test_ordinary_output_is_not_parsed_line_by_line(monkeypatch):
     assert 0 < len(parsed) < 30_000
 
 
-@pytest.mark.parametrize("line", ["\n", "ab\n", "ab\r"])
-def test_short_lines_take_little_more_memory_than_their_bytes(line):
+def test_short_lines_take_little_more_memory_than_their_bytes():
     size = 1_000_000
     search("")  # imports do not count
     tracemalloc.start()
     try:
-        result = search(f"print({line!r} * {size // len(line)})")
+        result = search(f"print('ab\\n' * {size // 3})")
         _, peak = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()

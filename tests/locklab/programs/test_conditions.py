@@ -65,10 +65,11 @@ def test_a_repeated_branch_is_undecided_until_its_risk_is_accepted(job, check):
     assert code == 0 and f"({RISK})" in report and "Warning" not in report
 
 
-def test_the_json_has_the_repeated_write_and_its_schedule(job, check):
+def test_a_misspelled_risk_leaves_the_repeated_write_and_its_schedule_in_the_json(job, check):
     job(REMIND)
-    _, data = check("--json")
-    assert (data["reason"]["code"], data["accepted"]) == ("repeated_branch", [])
+    code, data = check("--accept", "repeated-write:remind", "--json")
+    assert (code, data["reason"]["code"], data["accepted"]) == (2, "repeated_branch", [])
+    assert '"repeated-write:remind" matches nothing' in data["warnings"][0]
     assert data["doubtful_schedule"]
     (write,) = data["repeated_writes"]
     assert write["source"][0]["code"] == "$redis->set('reminded', 'yes');"
@@ -83,12 +84,6 @@ def test_a_risk_that_matches_nothing_gets_a_warning(job, check):
     _, data = check(*options, "--json")
     assert data["accepted"] == [RISK]
     assert [each.startswith(warning) for each in data["warnings"]] == [True]
-
-
-def test_a_misspelled_risk_dismisses_nothing_and_gets_a_warning(job, check):
-    job(REMIND)
-    code, report = check("--accept", "repeated-write:remind")
-    assert code == 2 and '"repeated-write:remind" matches nothing' in report
 
 
 @pytest.fixture
@@ -108,8 +103,6 @@ def test_a_charge_with_an_idempotency_key_passes_with_a_warning(charge):
     code, report = charge("$post('order-7');")
     assert code == 0 and report.count("Warning: A and B can both take the branch") == 1
     assert "$db->exec('UPDATE orders SET paid = 1 WHERE id = 7');" in report
-    _, data = charge("$post('order-7');", "--json")
-    assert [each["command"].split()[0] for each in data["repeated_writes"]] == ["UPDATE"]
 
 
 @pytest.mark.needs("mysql")
@@ -139,22 +132,24 @@ def test_workers_that_divide_a_batch_may_print_other_counts(job, check):
 
 
 @pytest.mark.parametrize(
-    ("as_text", "arguments"),
+    ("as_text", "arguments", "accept"),
     [
-        (True, {}),
-        (False, {"setup": lambda lab: lab.redis.set("other", 1)}),
-        (False, {"check": serializable_outcome.ignoring("reminded:log")}),
+        (True, {}, [RISK]),
+        (False, {"setup": lambda lab: lab.redis.set("other", 1)}, RISK),
+        (False, {"check": serializable_outcome.ignoring("reminded:log")}, [RISK]),
     ],
     ids=["text", "setup function", "Python invariant"],
 )
-@pytest.mark.parametrize("accept", [RISK, [RISK]], ids=["one", "list"])
 def test_assert_holds_accepts_a_risk(job, as_text, arguments, accept):
     program = job(REMIND)
     worker = "php worker.php" if as_text else program
-    with pytest.raises(AssertionError, match=RISK):
-        assert_holds(worker, pauses=0, **arguments)
     result = assert_holds(worker, pauses=0, accept=accept, **arguments)
     assert list(map(str, result.accepted)) == [RISK]
+
+
+def test_assert_holds_names_a_risk_that_was_not_accepted(job):
+    with pytest.raises(AssertionError, match=RISK):
+        assert_holds(job(REMIND), pauses=0)
 
 
 def test_the_first_report_prints_a_command_that_passes(job, capsys):
@@ -189,29 +184,7 @@ def test_accepting_a_refused_workers_row_does_not_accept_its_email(job, check, b
     assert check("--sql=shop.sql", "--dialect=mariadb", "--accept=leftover:carts")[0] == code
 
 
-def follow_the_report(capsys, *words):
-    """Return the options of the printed command, which must pass, and the data that agrees."""
-    command = ["explore", *words, "--pauses=0"]
-    code, report = main(command), capsys.readouterr().out
-    assert code == 2, report
-    printed = shlex.split(report.partition("harmless, run:\n")[2].splitlines()[0])
-    options = printed[min(printed.index(e) for e in ("--accept", "--ignore") if e in printed) :]
-    assert main([*command, *options]) == 0, report + capsys.readouterr().out
-    return sorted(options[1::2]), report.partition("Data that agrees: ")[2].partition(" (")[0]
-
-
 DATABASE = "--sql=shop.sql", "--dialect=mariadb"
-HIT = """
-$redis->set('tries:timer', 60, ['nx', 'ex' => 60]);
-$redis->setex('tries', 60, $redis->get('tries') + 1);"""
-
-
-@pytest.mark.needs("mariadb")
-def test_neither_a_limiter_nor_a_table_with_a_leftover_is_said_to_agree(job, capsys):
-    job(BUY % (HIT, ""))
-    Path("shop.sql").write_text(SHOP)
-    options, agreeing = follow_the_report(capsys, "php worker.php", *DATABASE)
-    assert (options, agreeing) == (["burst:tries", "leftover:carts"], "products")
 
 
 ADD = """
@@ -246,8 +219,8 @@ $db->prepare('INSERT INTO items VALUES (?, ?)')->execute([$uuid(), $cart]);"""
 @pytest.mark.needs("mariadb", "virtual-time")
 @pytest.mark.parametrize(
     "reuse, code",
-    [("", 0), ("$cart = null;", 0), ("if ($cart) exit(1);", 1)],
-    ids=["adopted", "left alone", "marker"],
+    [("", 0), ("if ($cart) exit(1);", 1)],
+    ids=["adopted", "marker"],
 )
 def test_a_refused_workers_row_may_have_a_uuid(job, check, reuse, code):
     job(CHARGE.partition("$post")[0] + BUY_WITH_UUIDS.replace("REUSE", reuse))

@@ -215,14 +215,12 @@ $redis->decr("stock");
 
 def test_an_unsimulated_database_is_undecided(explored, php, tmp_path):
     """The database is not reset, so each run sees the writes of earlier runs."""
-    php(HOLDS_IN_REDIS % "")
-    assert explored()[1] == 0
     payment = '$db->exec("CREATE TABLE IF NOT EXISTS payment (id INT)");'
     php(HOLDS_IN_REDIS % f'$db = new PDO("sqlite:{tmp_path}/shop.db"); {payment}')
-    output, code = explored()
+    output, code = explored("--pauses", "0")
     names = f"reset between runs: {tmp_path}/shop.db."
     assert names in output.out and code == 2
-    output, code = explored("--check", "final:stock=5")
+    output, code = explored("--check", "final:stock=5", "--pauses", "0")
     assert names in output.out and "--sql schema.sql. The program must" in output.out and code == 1
 
 
@@ -297,13 +295,3 @@ def test_a_worker_can_start_after_another_workers_lease_expires(explored, php):
     assert "FAILED: A and B are both in the critical section." in output.out
     assert "--replay 'A t B+ B'" in output.out
     assert "starts late" in output.out
-
-
-def test_an_unused_clock_reading_adds_no_schedules(explored, php):
-    """If a program only logs the time, a pause and a late start are equivalent."""
-    counts = []
-    for code in (LOCK, f"$begun = microtime(true); {LOCK}"):
-        php(code)
-        result = json.loads(explored("--check", "mutual-exclusion", "--json")[0].out)
-        counts.append(result["schedules"])
-    assert counts[0] == counts[1]

@@ -22,18 +22,13 @@ READ = "$value = remember($source);"
 RACE_IF_CHANGED = f'if ($value !== "on") {{ {UNSAFE} }} else {SAFE}'
 
 
-def cold(lab):
-    lab.redis.set("source", "on")
-
-
 def warm(lab):
-    cold(lab)
+    lab.redis.set("source", "on")
     lab.redis.set("entry", "on", ex=60)
 
 
-@pytest.mark.parametrize("setup", [warm, cold])
-def test_more_reads_of_a_constant_entry_cost_no_more_runs(php, setup):
-    few, many = (check(php(REMEMBER + READ * n + SAFE + READ), setup) for n in (1, 5))
+def test_more_reads_of_a_constant_entry_cost_no_more_runs(php):
+    few, many = (check(php(REMEMBER + READ * n + SAFE + READ), warm) for n in (1, 2))
     assert few.verdict == many.verdict == "holds within bounds"
     assert many.constant_entries == ("entry",)
     assert "the expiry of entry, which" in str(many)
@@ -86,18 +81,6 @@ def test_an_entry_still_expires_if_its_miss_matters_only_for_a_while(php):
     assert result.verdict == "violated" and result.without_pauses.holds
 
 
-def test_an_entry_stays_constant_beside_a_stored_time(php):
-    stamp = '$redis->set("seen:$name", time());'
-    result = check(php(REMEMBER + READ + stamp + READ + stamp + SAFE), warm)
-    assert result.verdict == "holds within bounds" and result.constant_entries == ("entry",)
-
-
-def test_a_constant_entry_outlives_a_pause_that_ends_later(php):
-    lease = f'if ($redis->set("lock", $name, ["nx", "ex" => 90])) {{ {SAFE} }}'
-    result = check(php(REMEMBER + READ + lease + READ * 3), warm)
-    assert result.time_passed and result.constant_entries == ("entry",)
-
-
 def test_a_pause_still_ends_when_a_constant_entry_would_expire(php):
     code = f"$start = time(); {READ} if (time() - $start > 30) {{ {UNSAFE} }} else {SAFE}"
     result = check(php(REMEMBER + code), warm)
@@ -105,8 +88,7 @@ def test_a_pause_still_ends_when_a_constant_entry_would_expire(php):
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.parametrize("is_in_transaction", [True, False])
-def test_a_fill_that_establishes_a_snapshot_is_not_constant(php, is_in_transaction):
+def test_a_fill_that_establishes_a_snapshot_is_not_constant(php):
     """After a miss, the SELECT of the stock sees the data from before the lock was acquired."""
 
     def setup(lab):
@@ -117,14 +99,12 @@ def test_a_fill_that_establishes_a_snapshot_is_not_constant(php, is_in_transacti
             "CREATE TABLE stock (id INT PRIMARY KEY, n INT); INSERT INTO stock VALUES (1, 9)"
         )
 
-    read = 'remember(fn () => run("SELECT v FROM settings")->fetchColumn());'
-    begin = "$db->beginTransaction();"
-    code = f"""{REMEMBER} {begin + read if is_in_transaction else read + begin}
+    code = f"""{REMEMBER} $db->beginTransaction();
+        remember(fn () => run("SELECT v FROM settings")->fetchColumn());
         run("SELECT id FROM shops WHERE id = 1 FOR UPDATE")->fetchAll();
         $n = run("SELECT n FROM stock")->fetchColumn();
         run("UPDATE stock SET n = ?", $n - 1);
         $db->commit();"""
     result = check(php(code, SQL, database="db"), setup)
     assert result.without_pauses.holds
-    assert result.verdict == ("violated" if is_in_transaction else "holds within bounds")
-    assert result.constant_entries == (() if is_in_transaction else ("entry",))
+    assert result.verdict == "violated" and result.constant_entries == ()

@@ -132,7 +132,7 @@ def test_a_retry_loop_with_jitter_has_finitely_many_schedules(php):
     """)
     held = assert_holds(worker, check=mutual_exclusion, pauses=0)
     assert held.worked == held.schedules == 6
-    assert explore(worker, check=mutual_exclusion, pauses=1).verdict == "violated"
+    assert explore(worker, check=mutual_exclusion, pauses=1, first=True).verdict == "violated"
 
 
 def test_a_client_with_automatic_retries_is_explored_under_outages(php):

@@ -1,10 +1,9 @@
 """`correct-lock` sees the work that only a program can do: fetches, files, emails and printing."""
 
-import sys
-
 import pytest
 
-from locklab import LabkitError, assert_holds
+from locklab import LabkitError, assert_holds, process, replay
+from tests.locklab.programs.python_program import command
 
 pytestmark = pytest.mark.needs("php", "virtual-time")
 
@@ -78,13 +77,8 @@ def test_the_option_in_the_report_accepts_the_risk(check):
         assert_holds("php job.php", accept="plain-release:k")
 
 
-def test_a_python_marker_needs_no_flush(tmp_path, monkeypatch):
+def test_a_python_marker_needs_no_flush(monkeypatch):
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
-    (job := tmp_path / "job.py").write_text(
-        "import os, redis\n"
-        "client = redis.Redis.from_url(os.environ['REDIS_URL'])\n"
-        "with client.lock('k', timeout=60, blocking=False):\n"
-        "    print('labkit: effect report')\n"
-    )
-    result = assert_holds(f"{sys.executable} {job}", check="correct-lock", pauses=0)
-    assert 'Under the lock   effect "report"' in str(result)
+    words = command("print('labkit: note sent'); incr()")
+    words.remove("-I")  # It ignores the environment.
+    assert replay(process(words), "A A", workers="A").steps[0].notes == ("sent",)

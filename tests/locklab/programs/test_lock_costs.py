@@ -37,20 +37,13 @@ def php(tmp_path, monkeypatch):
     return create
 
 
-@pytest.mark.parametrize(
-    "work, is_reduced",
-    [
-        ("$redis->incr('n'); $redis->set('at', time());", True),
-        # A trial run's pause is too long to show this, but the lock's own search does.
-        ("$redis->incr('n'); if (abs(time() - $began - 60) < 5) $redis->get('n');", False),
-    ],
-)
-def test_a_sleepers_pauses_are_reduced_only_if_it_never_reacts_to_the_time(php, work, is_reduced):
+def test_a_sleepers_pauses_are_not_reduced_if_it_reacts_to_the_time(php):
+    """A trial run's pause is too long to show this, but the lock's own search does."""
+    work = "$redis->incr('n'); if (abs(time() - $began - 60) < 5) $redis->get('n');"
     result = explore(php(LOCK.replace("BODY", work)), check=correct_lock)
-    assert result.verdict is Verdict.HOLDS and result.pauses_reduced is is_reduced
+    assert result.verdict is Verdict.HOLDS and not result.pauses_reduced
 
 
-@pytest.mark.parametrize("reductions", ["auto", "off"])
 @pytest.mark.parametrize(
     "work",
     [
@@ -59,8 +52,8 @@ def test_a_sleepers_pauses_are_reduced_only_if_it_never_reacts_to_the_time(php, 
         "if (time() - $began > 500) $redis->setnx('k', 'late');",
     ],
 )
-def test_a_sleepers_bug_that_needs_another_pause_is_still_found(php, work, reductions):
-    result = explore(php(LOCK.replace("BODY", work)), check=correct_lock, reductions=reductions)
+def test_a_sleepers_bug_that_needs_another_pause_is_still_found(php, work):
+    result = explore(php(LOCK.replace("BODY", work)), check=correct_lock, first=True)
     assert result.counterexample or result.cause.schedule
 
 

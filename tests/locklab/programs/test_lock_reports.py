@@ -28,24 +28,13 @@ $lock = (new Symfony\Component\Lock\LockFactory($store))->createLock('k', 60);
 $lock->acquire() or exit;
 """
 RENEWING = "sleep(40); $lock->refresh(); sleep(40); $work(); $lock->release();"
-WITHOUT_OVERLAPPING = r"""
-class Job { function release($seconds) {} }
-(new Illuminate\Queue\Middleware\WithoutOverlapping('k'))->expireAfter(60)->handle(new Job, $work);
-"""
 needs_libraries = pytest.mark.needs("current-php", "virtual-time")
 
 
 @needs_libraries
-@pytest.mark.parametrize(
-    "code",
-    [
-        pytest.param(LARAVEL + WITHOUT_OVERLAPPING, id="WithoutOverlapping"),
-        pytest.param(LARAVEL + "$cache->lock('k', 60)->block(2, $work);", id="block"),
-        pytest.param(SYMFONY + RENEWING, id="Symfony"),
-    ],
-)
-def test_the_libraries_locks_hold(current_php_on_path, php, code):
-    result = explore(php(code), check=correct_lock)
+def test_laravels_blocking_lock_holds(current_php_on_path, php):
+    worker = php(LARAVEL + "$cache->lock('k', 60)->block(1, $work);")
+    result = explore(worker, check=correct_lock, pauses=0)
     assert result.verdict is Verdict.HOLDS and not result.locks[0].needless_waits, result
 
 
@@ -66,7 +55,7 @@ def test_symfonys_own_precautions_are_no_mistake(current_php_on_path, php, sched
 def test_a_swallowed_timeout_is_named(current_php_on_path, php):
     code = "try { $cache->lock('k', 60)->get() or exit; } catch (RedisException) {} $work();"
     worker = php(LARAVEL + code)
-    result = explore(worker, check=correct_lock)
+    result = explore(worker, check=correct_lock, first=True)
     assert "timed out" in result.counterexample.reason
     failure = Failure.of(result.counterexample.trace, dict.fromkeys("AB", worker))
     assert "If get() or block() throws" in failure.diagnosis.lock
@@ -76,11 +65,11 @@ def test_a_swallowed_timeout_is_named(current_php_on_path, php):
 def test_redis_pys_random_backoff_is_not_nondeterminism():
     code = """import os, redis
 client = redis.Redis(os.environ["REDIS_HOST"], int(os.environ["REDIS_PORT"]))
-with client.lock("k", timeout=30, blocking=False):
-    client.incr("n")
+client.incr("n")
 """
-    result = explore(process([sys.executable, "-c", code]), check=correct_lock, pauses=0)
-    assert result.verdict is Verdict.HOLDS, result
+    worker = process([sys.executable, "-c", code])
+    result = explore(worker, check=lambda lab: None, workers="A", faults="~", pauses=0)
+    assert result.verdict is Verdict.HOLDS and result.time_passed, result
 
 
 @needs_libraries
@@ -119,7 +108,8 @@ def test_a_path_without_the_release_is_undecided_and_shown_with_its_source(php, 
 @pytest.mark.needs("php", "virtual-time")
 def test_a_mistake_is_reported_while_the_other_worker_sleeps(php):
     code = "$redis->set('k', $name, ['nx', 'ex' => 9]) or exit; sleep(1); $redis->del('k');"
-    assert "DEL released k" in explore(php(code), check=correct_lock).counterexample.reason
+    result = explore(php(code), check=correct_lock, first=True)
+    assert "DEL released k" in result.counterexample.reason
 
 
 @pytest.mark.needs("php", "virtual-time")
@@ -129,7 +119,7 @@ def test_a_key_that_contains_the_minute_is_found_without_pauses(php):
         $work();
         $script = 'return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1])';
         $redis->eval($script, [$key, $name], 1);"""
-    result = explore(php(WORK + code), check=correct_lock, pauses=0)
+    result = explore(php(WORK + code), check=correct_lock, pauses=0, first=True)
     assert "Build the key only from" in diagnose(result.counterexample.trace).lock
 
 

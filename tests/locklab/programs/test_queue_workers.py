@@ -21,11 +21,7 @@ while (true) {
     ("job", "verdict"),
     [
         ('$redis->incrBy("balance", (int) $job)', "holds within bounds"),
-        pytest.param(
-            '$redis->set("balance", (int) $redis->get("balance") + (int) $job)',
-            "violated",
-            marks=pytest.mark.slow,
-        ),
+        ('$redis->set("balance", (int) $redis->get("balance") + (int) $job)', "violated"),
     ],
 )
 def test_a_php_queue_worker_ends_idle(php, job, verdict, monkeypatch):

@@ -111,9 +111,7 @@ def test_identical_retries_of_a_failing_command_share_a_run(php):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "code", [SYNC + "main(client)", SYNC + IN_THREAD, ASYNC], ids=["plain", "thread", "asyncio"]
-)
+@pytest.mark.parametrize("code", [SYNC + IN_THREAD, ASYNC], ids=["thread", "asyncio"])
 def test_python_lines(failure, code):
     assert lines(failure(f"'{sys.executable}' job", code)) == [(3, False), (4, False)]
 

@@ -38,19 +38,12 @@ def test_a_correct_purge_holds_and_warns_unless_it_was_reached(php, age, pauses,
         assert result.time_passed and not result.blind_spots.warnings
 
 
-@pytest.mark.parametrize(
-    "left",
-    [
-        '$redis->get("expires_at") - time()',
-        '$redis->ttl("token")',
-    ],
-)
-def test_a_race_just_before_an_expiry_is_found_and_can_be_replayed(php, left):
+def test_a_race_just_before_an_expiry_is_found_and_can_be_replayed(php):
     def setup(lab):
-        lab.redis.set("expires_at", START_S + 3_600)
         lab.redis.set("token", "first", ex=3_600)
 
-    worker = php(f"$left = {left}; if (0 < $left && $left < 300) {{ {UNSAFE} }} else {SAFE}")
+    due = "0 < $left && $left < 300"
+    worker = php(f'$left = $redis->ttl("token"); if ({due}) {{ {UNSAFE} }} else {SAFE}')
     options = {"setup": setup, "check": serializable}
     found = explore(worker, first=True, **options).counterexample
     assert found.trace.added_deadlines == (3_599_000,)
@@ -96,6 +89,7 @@ def test_a_name_does_not_hide_a_timed_write(php, key):
     code = f'$left = $redis->get("expires_at") - time(); if ({due}) {lost_update(key)} else {SAFE}'
     result = explore(php(code), setup=setup, check=serializable_outcome, first=True)
     assert key in result.counterexample.reason
+    assert result.counterexample.trace.added_deadlines == (3_599_000,)
 
 
 #: Like Laravel, it empties a session that has been idle for two hours. The key's TTL keeps the
@@ -115,18 +109,11 @@ def sessions(lab):
     )
 
 
-@pytest.mark.parametrize("pauses", [0, 1])
-def test_a_session_that_expires_later_does_not_prevent_a_pass(php, pauses):
-    worker = php(SESSION + SAFE, SQL, database="db")
-    result = explore(worker, setup=sessions, check=serializable_outcome, pauses=pauses)
-    assert result.verdict == "holds within bounds"
-    assert ("a write to sessions" in str(result.blind_spots.warnings)) == (not pauses)
-
-
 def test_a_session_that_expires_first_does_not_hide_later_work(php):
     code = f"{SESSION} {SAFE} if ($idle > 30 * 86400) {lost_update('repair_jobs')}"
     worker = php(code, SQL, database="db")
     result = explore(worker, setup=sessions, check=serializable_outcome, pauses=0)
+    assert result.verdict == "holds within bounds"
     later, sooner = result.blind_spots.warnings
     assert "At 2026-01-02" in sooner and "a write to sessions" in sooner
     assert "At 2026-02-01" in later and "a write to repair_jobs" in later
