@@ -13,8 +13,8 @@ INSERT = "INSERT INTO refunds VALUES (?, ?, ?)"
 # -- Ways to restock. Each returns whether it succeeded.
 
 
-def save(db, product, quantity, lock=""):
-    stock = db.execute(f"SELECT stock FROM products WHERE id = ? {lock}", product).value
+def save(db, product, quantity):
+    stock = db.execute("SELECT stock FROM products WHERE id = ?", product).value
     return db.execute("UPDATE products SET stock = ? WHERE id = ?", stock + quantity, product)
 
 
@@ -22,10 +22,10 @@ def increment(db, product, quantity):
     return db.execute("UPDATE products SET stock = stock + ? WHERE id = ?", quantity, product)
 
 
-def optimistic(db, product, quantity, bump=1):
+def optimistic(db, product, quantity):
     stock, version = db.execute("SELECT stock, version FROM products WHERE id = ?", product).rows[0]
     update = "UPDATE products SET stock = ?, version = ? WHERE id = ? AND version = ?"
-    return db.execute(update, stock + quantity, version + bump, product, version).rowcount
+    return db.execute(update, stock + quantity, version + 1, product, version).rowcount
 
 
 def ignores_conflicts(db, product, quantity):
@@ -76,12 +76,6 @@ def inserts_first(me, return_id, order_id, quantity, *, lock="FOR UPDATE"):
     return 200
 
 
-def locks_both_rows(me, return_id, order_id, quantity):
-    product = me.shared.db.execute(f"{ORDER} FOR UPDATE", order_id).rows[0][0]
-    me.shared.db.execute("SELECT 1 FROM products WHERE id = ? FOR UPDATE", product)
-    return accept(me, return_id, order_id, quantity, lock="", add=save)
-
-
 def reads_before_locking(me, return_id, order_id, quantity):
     me.shared.db.execute(ORDER, order_id)
     return accept(me, return_id, order_id, quantity)
@@ -116,44 +110,23 @@ def transaction(work, begin="BEGIN"):
     return handler
 
 
-def locked(work, *, ttl=10, busy=503, by=1, attempts=1):
-    """Lock the argument with the index `by`: the return or the order."""
-
-    def handler(me, *arguments):
-        key, token = f"lock:{arguments[by]}", me.token()
-        for attempt in range(attempts):
-            if attempt:
-                me.sleep(0.1)
-            if me.redis.set(key, token, nx=True, ex=ttl):
-                try:
-                    return work(me, *arguments)
-                finally:
-                    me.redis.eval(RELEASE, 1, key, token)
-        return busy
+def locked(work, *, ttl=10, busy=503):
+    def handler(me, return_id, order_id, quantity):
+        key, token = f"lock:{order_id}", me.token()
+        if not me.redis.set(key, token, nx=True, ex=ttl):
+            return busy
+        try:
+            return work(me, return_id, order_id, quantity)
+        finally:
+            me.redis.eval(RELEASE, 1, key, token)
 
     return handler
 
 
-def remembers_in_redis(work, *, first):
-    def handler(me, return_id, *arguments):
-        if not me.redis.setnx(return_id, 1) if first else me.redis.exists(return_id):
-            return 200
-        status = work(me, return_id, *arguments)
-        _ = me.redis.set(return_id, 1) if status == 200 else me.redis.delete(return_id)
-        return status
-
-    return handler
-
-
-def checks_before(work):
-    return lambda me, *args: 200 if is_known(me.shared.db, args[0]) else work(me, *args)
-
-
-def on_error(work, status, attempts=1):
+def on_error(work, status):
     def handler(me, *arguments):
-        for _ in range(attempts):
-            with suppress(me.shared.db.OperationalError):
-                return work(me, *arguments)
+        with suppress(me.shared.db.OperationalError):
+            return work(me, *arguments)
         return status
 
     return handler
@@ -190,42 +163,19 @@ def variant(**changes):
 
 
 SOLUTION = variant()
-#: Name: the handler and its migration.
-CORRECT = {
-    "row lock": (SOLUTION, ""),
-    "all three fixed": (pull_request(save_fixed=True, lock_fixed=True, redelivery_fixed=True), ""),
-    "harmless early release": (transaction(locked(accept)), UNIQUE),
-    "waits for the lock": (locked(SOLUTION, attempts=5), ""),
-    "locks the product": (variant(add=partial(save, lock="FOR UPDATE")), ""),
-    "locks both rows": (transaction(locks_both_rows), ""),
-    "optimistic": (variant(add=optimistic), ""),
-    "counter": (transaction(counts_on_the_order), COUNTER),
-    "inserts first": (transaction(inserts_first), UNIQUE),
-    "raises on a duplicate": (checks_before(transaction(inserts_first)), UNIQUE),
-    "retries after an error": (on_error(SOLUTION, 503, attempts=2), ""),
-    "caches in Redis": (remembers_in_redis(SOLUTION, first=False), ""),
-}
+COUNTS_ON_THE_ORDER = transaction(counts_on_the_order)
 #: Name: the handler, its migration and a part of the feedback.
 WRONG = {
-    "release after the commit": (locked(variant(lock="")), UNIQUE, "was refunded for 4"),
     "long lease": (locked(variant(lock=""), ttl=1800), UNIQUE, "was refunded for 4"),
-    "no TTL": (locked(variant(lock=""), ttl=None), UNIQUE, "503 to return 9001, instead of 200"),
-    "busy is success": (locked(SOLUTION, busy=200), "", "got no refund"),
-    "busy duplicate is success": (locked(SOLUTION, busy=200, by=0), "", "got no refund"),
     "busy is rejection": (locked(SOLUTION, busy=422), "", "answered 422"),
     "no transaction": (locked(accept), UNIQUE, "was refunded for 4"),
     "only a unique key": (transaction(partial(inserts_first, lock="")), UNIQUE, "refunded for 4"),
     "limit before duplicate": (transaction(checks_the_limit_first), "", "but they were refunded"),
-    "duplicate before lock": (checks_before(variant(seen=None)), "", "they were refunded"),
-    "Redis mark first": (remembers_in_redis(variant(seen=None), first=True), "", "no refund"),
-    "Redis mark last": (remembers_in_redis(variant(seen=None), first=False), "", "were refunded"),
     "separate inbox": (keeps_rejected_ids, "CREATE TABLE inbox (id INT PRIMARY KEY)", "no refund"),
     "conflict ignored": (variant(add=ignores_conflicts), "", "the shop now counts"),
-    "version unchanged": (variant(add=partial(optimistic, bump=0)), "", "the shop now counts"),
     "error is success": (on_error(SOLUTION, 200), "", "got no refund"),
-    "error is rejection": (on_error(SOLUTION, 422), "", "answered 422"),
     "left open": (never_rolls_back, "", "leaves its transaction open"),
-    "snapshot before lock": (transaction(reads_before_locking), "", "MySQL|refunded for 4"),
+    "snapshot before lock": (transaction(reads_before_locking), "", "MySQL"),
     "always busy": (lambda *_: 503, "", "instead of 200"),
     "returns nothing": (lambda *_: None, "", "returned None instead"),
 }

@@ -40,10 +40,7 @@ def subtract_then_refund(me, customer_id, price):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "answer",
-    [update(), transaction("FOR UPDATE")],
-)
+@pytest.mark.parametrize("answer", [update(), transaction("FOR UPDATE")])
 def test_safe_answer_passes(answer):
     mark = spend_credit(answer)
     assert mark.solved, mark

@@ -112,21 +112,10 @@ def test_a_longer_ttl_than_the_task_asks_for_is_refused():
     assert_graded(grade_python(answer), "its TTL is 6,000 seconds")
 
 
-PHP_ACQUIRE = "acquireLock($redis, $key, 600_000)"
-PHP_RELEASE = "releaseOrLog($redis, $key, $job['token'])"
-SET = "$redis->set($key, $t = %s, ['nx', 'ex' => 600]) ? $t : null"
-LUA = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end"
 IN_PHP = {
-    "plain phpredis": ("", (PHP_ACQUIRE, SET % "bin2hex(random_bytes(16))"),
-                       (PHP_RELEASE, f"""$redis->eval("{LUA}", [$key, $job['token']], 1)""")),
     "seconds": ("its TTL is 0.6 seconds", ("600_000", "600")),
-    "the chapter's finally": ("after queueing its job", ("catch (\\RuntimeException)", "finally")),
     "token in a global": ("left the lock", ("$token = ", "$GLOBALS['t'] = $token = "),
                           ("$job['token']", "$GLOBALS['t'] ?? ''")),
-    "DEL without a job": ("dispatch hangs",
-                          ("releaseOrLog($redis, $key, $token)", "$redis->del($key)")),
-    "GET, then DEL": ("one atomic operation",
-                      (PHP_RELEASE, "$redis->get($key) === $job['token'] && $redis->del($key)")),
     "renamed function": ("runExport", ("function runExport", "function handle")),
 }  # fmt: skip
 

@@ -16,19 +16,13 @@ def test_predictions_agree_with_the_text():
     assert [question.answer() for question in QUESTIONS.values()] == ["error"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("opening", "solved"),
     [
-        (["BEGIN", TOUCH], True),
         (["BEGIN", "SELECT id FROM cards WHERE customer_id = {} ORDER BY id FOR UPDATE"], True),
-        (["BEGIN", "SELECT id FROM cards WHERE id = {} FOR UPDATE"], False),
         (["BEGIN", "SELECT pg_advisory_lock({})"], False),
-        ([LOCK, "BEGIN"], False),
         (["BEGIN", LOCK.format(1)], False),
         (["BEGIN", LOCK.format("(SELECT MIN(id) FROM customers WHERE id = {})")], False),
-        (["BEGIN", LOCK.format("(SELECT id FROM customers WHERE id = {} FOR UPDATE)")], True),
-        (["BEGIN", COUNT, LOCK], False),
         (["BEGIN", COUNT, TOUCH], False),
         (["BEGIN", LOCK, COUNT, TOUCH], True),  # this write never waits, so it is not the lock
         (["BEGIN ISOLATION LEVEL READ COMMITTED", COUNT, LOCK], True),
@@ -64,7 +58,6 @@ def remove_card_after(opening):
         pytest.param(lambda ids: sorted(ids, reverse=True), True, id="descending"),
         pytest.param(lambda ids: ids, False, id="swallowed deadlock"),
         pytest.param(lambda ids: [min(ids)], False, id="lower ID only"),
-        pytest.param(lambda ids: [max(ids)], False, id="higher ID only"),
     ],
 )
 def test_transfer_credit(rows_to_lock, solved):

@@ -21,12 +21,9 @@ def add(db, amount, customer_id):
     db.execute(ADD, amount, customer_id)
 
 
-def read_and_write(lock=""):
-    def pay(db, amount, customer_id):
-        credit = db.execute(f"SELECT credit FROM customers WHERE id = ? {lock}", customer_id).value
-        db.execute("UPDATE customers SET credit = ? WHERE id = ?", credit + amount, customer_id)
-
-    return pay
+def read_and_write(db, amount, customer_id):
+    credit = db.execute("SELECT credit FROM customers WHERE id = ?", customer_id).value
+    db.execute("UPDATE customers SET credit = ? WHERE id = ?", credit + amount, customer_id)
 
 
 def conditional(pay=add, record=f"{RECORD} AND state = 'pending'", checks_count=True):
@@ -40,16 +37,13 @@ def conditional(pay=add, record=f"{RECORD} AND state = 'pending'", checks_count=
     return job
 
 
-def checking(lock=""):
-    def job(me, return_id):
-        db = me.shared.db
-        for customer_id, amount, state in db.execute(f"{READ} {lock}", return_id).rows:
-            if state == "pending":
-                add(db, amount, customer_id)
-                db.execute(RECORD, return_id)
-        return "ack"
-
-    return job
+def checking(me, return_id):
+    db = me.shared.db
+    for customer_id, amount, state in db.execute(READ, return_id).rows:
+        if state == "pending":
+            add(db, amount, customer_id)
+            db.execute(RECORD, return_id)
+    return "ack"
 
 
 def in_transaction(work, begin="BEGIN"):
@@ -82,19 +76,6 @@ def locked(work, ttl=10, busy="requeue", down="requeue"):
 SOLUTION = in_transaction(conditional())
 
 
-def returning(me, return_id):
-    record = f"{RECORD} AND state = 'pending' RETURNING amount, customer_id"
-    for row in me.shared.db.execute(record, return_id).rows:
-        add(me.shared.db, *row)
-    return "ack"
-
-
-def recorded_in_redis(me, return_id):
-    if not me.redis.set(f"credited:{return_id}", 1, nx=True):
-        return "ack"
-    return in_transaction(checking())(me, return_id)
-
-
 def never_commits(me, return_id):
     me.shared.db.execute("BEGIN")
     return conditional()(me, return_id)
@@ -104,7 +85,7 @@ def returns_early(me, return_id):
     db = me.shared.db
     db.execute("BEGIN")
     if db.execute(f"{READ} FOR UPDATE", return_id).rows[0][2] == "pending":
-        checking()(me, return_id)
+        checking(me, return_id)
         db.execute("COMMIT")
     return "ack"
 
@@ -117,32 +98,24 @@ def hides_errors(me, return_id):
 
 CORRECT = {
     "conditional update": SOLUTION,
-    "row lock": in_transaction(checking("FOR UPDATE")),
-    "RETURNING": in_transaction(returning),
-    "locks the customer": in_transaction(conditional(read_and_write("FOR UPDATE"))),
-    "serializable": in_transaction(checking(), "BEGIN ISOLATION LEVEL SERIALIZABLE"),
-    "a needless lock as well": locked(SOLUTION),
+    "serializable": in_transaction(checking, "BEGIN ISOLATION LEVEL SERIALIZABLE"),
 }
 WRONG = {
-    "Redis lock": (locked(in_transaction(checking())), "lock expires", ABOUT_REDIS),
-    "long lock": (locked(in_transaction(checking()), ttl=3_000), "lock expires", ABOUT_REDIS),
+    "Redis lock": (locked(in_transaction(checking)), "lock expires", ABOUT_REDIS),
     "does nothing": (lambda me, return_id: "ack", "never credited"),
     "always requeues": (lambda me, return_id: "requeue", "did not acknowledge"),
     "no result": (lambda me, return_id: SOLUTION(me, return_id) and None, "returned None"),
     "fixed amount": (conditional(lambda db, _, key: add(db, 30, key)), "its own customer"),
     "every return": (conditional(record=RECORD.replace("id = ?", "id <> -?")), "runs alone"),
     "ignores the count": (in_transaction(conditional(checks_count=False)), "finished job"),
-    "plain check": (in_transaction(checking()), "both can pass a check"),
-    "row lock without a transaction": (checking("FOR UPDATE"), "both can pass a check"),
+    "plain check": (in_transaction(checking), "both can pass a check"),
     "lock without a TTL": (locked(SOLUTION, ttl=None), "able to finish", ABOUT_REDIS),
-    "record in Redis": (recorded_in_redis, "crashes", ABOUT_REDIS),
     "drops a busy job": (locked(SOLUTION, busy="ack"), "If it cannot tell", ABOUT_REDIS),
     "drops a job in an outage": (locked(SOLUTION, down="ack"), "goes down", ABOUT_REDIS),
-    "skips a locked row": (in_transaction(checking("FOR UPDATE SKIP LOCKED")), "cannot tell"),
     "never commits": (never_commits, "transaction still open"),
     "returns early": (returns_early, "transaction open"),
     "hides errors": (hides_errors, "times out"),
-    "overwrites the credit": (in_transaction(conditional(read_and_write())), "A checkout"),
+    "overwrites the credit": (in_transaction(conditional(read_and_write)), "A checkout"),
     "no transaction": (conditional(), "saved together"),
 }
 

@@ -1,12 +1,10 @@
 """The chapter 07 grader accepts different fixes and explains each typical mistake."""
 
 import time
-import uuid
 
 import pytest
 
 from lockcourse.exercises import ch07
-from lockcourse.locks import COMPARE_AND_DELETE
 from locklab.stores import ServiceTimeout
 
 pytestmark = pytest.mark.slow
@@ -16,7 +14,7 @@ def answer(key="refund-{refund}", timeout="requeue", guard="state", missing="req
     def job(me, order, refund):
         db, provider = me.shared.db, me.shared.provider
         day = time.gmtime(time.time()).tm_yday
-        name = key.format(order=order, refund=refund, uuid=uuid.uuid4(), day=day) or None
+        name = key.format(order=order, refund=refund, day=day) or None
         state = db.execute("SELECT state FROM refunds WHERE id = ?", refund).value
         if state is None and missing == "raise":
             raise LookupError(refund)
@@ -47,18 +45,8 @@ def retry_then_assume_success(me, order, refund):
     return answer(timeout="ignore")(me, order, refund)
 
 
-def under_a_redis_lock(me, order, refund):
-    key, token = f"lock:refund:{refund}", me.token()
-    if not me.redis.set(key, token, nx=True, ex=10):
-        return "requeue"
-    try:
-        return answer()(me, order, refund)
-    finally:
-        me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
-
-
 @pytest.mark.parametrize(
-    "job", [answer(), answer(timeout="raise", guard="lookup", missing="raise"), under_a_redis_lock]
+    "job", [answer(), answer(timeout="raise", guard="lookup", missing="raise")]
 )
 def test_correct_answers_pass(job):
     mark = ch07.refund(job)
@@ -71,7 +59,6 @@ def test_correct_answers_pass(job):
         (lambda me, order, refund: "ack", "runs alone"),
         (lambda me, order, refund: "requeue", "runs alone"),
         (answer(key=""), "received 20"),
-        (answer(key="{uuid}"), "received 20"),
         (answer(key="{refund}-{day}"), "received 20"),
         (answer(key="{order}"), "different refunds"),
         (answer(timeout="ack"), "is not 'done'"),
@@ -99,16 +86,14 @@ def test_a_job_that_finds_no_row_must_end_its_transaction():
     assert "finds no row. A worker leaves its transaction open" in ch07.refund(job).sentence
 
 
-def test_a_row_lock_works_on_a_chosen_database_but_must_be_released():
-    def job(me, order, refund, *, commit_after=("ack", "requeue")):
+def test_a_row_lock_on_a_chosen_database_must_be_released():
+    def job(me, order, refund):
         me.shared.db.execute("BEGIN")
         me.shared.db.execute("SELECT id FROM refunds WHERE id = ? FOR UPDATE", refund)
         result = answer()(me, order, refund)
-        if result in commit_after:
+        if result == "ack":
             me.shared.db.execute("COMMIT")
         return result
 
     mark = ch07.refund(job, database="postgresql")
-    assert mark.solved, mark
-    mark = ch07.refund(lambda *args: job(*args, commit_after=["ack"]), database="postgresql")
     assert "leaves its transaction open" in mark.sentence

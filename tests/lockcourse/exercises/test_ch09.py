@@ -22,8 +22,12 @@ def grade(searches):
     )
 
 
-def test_accepts_one_search_per_safeguard():
-    assert grade(SEARCHES.values()).solved
+def test_accepts_one_search_per_safeguard_and_an_invariant_that_uses_assert():
+    def sells(lab):
+        assert shop.purchases(lab)
+
+    mark = grade((SEARCHES | {"every purchase": {"check": sells}}).values())
+    assert mark.solved, mark
 
 
 @pytest.mark.parametrize("omitted", SEARCHES)
@@ -54,11 +58,3 @@ def test_an_exception_does_not_count_as_catching_a_mutant():
 def test_pytest_fail_counts_as_a_failure():
     mark = catch_the_mutants(lambda worker: pytest.fail("nothing was sold"))
     assert mark.sentence == "Your test fails for the correct worker.\nnothing was sold"
-
-
-def test_an_invariant_may_use_assert():
-    def sells(lab):
-        assert shop.purchases(lab)
-
-    mark = grade((SEARCHES | {"every purchase": {"check": sells}}).values())
-    assert mark.solved, mark

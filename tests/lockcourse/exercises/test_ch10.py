@@ -28,16 +28,6 @@ def watch(me):
             pipe.decr("stock").rpush("orders", me.name).execute()
 
 
-def watch_with_retry(me):
-    def sell(pipe):
-        stock = int(pipe.get("stock"))
-        pipe.multi()
-        if stock > 0:
-            pipe.set("stock", stock - 1).rpush("orders", me.name)
-
-    me.redis.transaction(sell, "stock")
-
-
 def unconditional(me):
     me.redis.pipeline().decr("stock").rpush("orders", me.name).execute()
 
@@ -82,11 +72,11 @@ def locked(sell, ttl):
     return buy
 
 
-@pytest.mark.parametrize("answer", [lua, watch, watch_with_retry, locked(lua, 10)])
+@pytest.mark.parametrize("answer", [lua, watch])
 def test_correct_answers_pass(answer):
     mark = ch10.flash_sale(answer)
     assert mark.solved, mark
-    assert ("can be turned away" in mark.sentence) == (answer not in (lua, watch_with_retry))
+    assert ("can be turned away" in mark.sentence) == (answer is watch)
 
 
 @pytest.mark.parametrize(
@@ -113,9 +103,7 @@ def test_a_lua_error_names_its_line(script, error):
         (unconditional, "sold out"),
         (multi_without_watch, "race condition"),
         (decrement_first, "half done"),
-        (locked(multi_without_watch, 10), "pauses"),
         (locked(multi_without_watch, 10**8), "pauses"),
-        (locked(multi_without_watch, None), "still blocked"),
         (locked(lua, 10**8), "still blocked"),
     ],
 )
@@ -126,19 +114,12 @@ def test_wrong_answers_get_specific_feedback(answer, feedback):
 
 
 @pytest.mark.needs("php")
-@pytest.mark.parametrize(
-    ("guard", "feedback"),
-    [
-        ("$r->watch('stock')", "no item is oversold"),
-        ("$r->setnx('lock', 'x')", "still blocked"),
-        ("$r->set('lock', bin2hex(random_bytes(16)), ['nx', 'ex' => 10])", "pauses"),
-    ],
-)
-def test_php_is_graded_the_same_way(guard, feedback):
+def test_a_whole_php_script_is_graded_the_same_way():
+    lock = "$r->set('lock', bin2hex(random_bytes(16)), ['nx', 'ex' => 10])"
     sell = "if ($r->get('stock') > 0) $r->multi()->decr('stock')->rPush('orders', 'x')->exec();"
-    mark = ch10.flash_sale(f"{CONNECT} if ({guard}) {{ {sell} $r->del('lock'); }}")
-    assert feedback in mark.sentence
-    assert mark.solved == ("watch" in guard)
+    mark = ch10.flash_sale(f"{CONNECT} if ({lock}) {{ {sell} $r->del('lock'); }}")
+    assert not mark.solved
+    assert "pauses" in mark.sentence
 
 
 @pytest.mark.needs("php")

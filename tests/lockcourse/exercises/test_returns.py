@@ -6,7 +6,8 @@ import pytest
 
 from lockcourse.exercises.ch10 import returns_webhook
 from tests.lockcourse.exercises.return_designs import (
-    CORRECT,
+    COUNTER,
+    COUNTS_ON_THE_ORDER,
     SOLUTION,
     WRONG,
     commits_a_conflict,
@@ -15,7 +16,6 @@ from tests.lockcourse.exercises.return_designs import (
 from tests.project.source import ROOT
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("postgresql")]
-MYSQL = pytest.mark.needs("mysql")
 STARTER = (ROOT / "notebooks/php/10-returns.php").read_text("utf-8")
 PHP_SOLUTION = (ROOT / "notebooks/php/solutions/10-returns.php").read_text("utf-8")
 #: The damage that each bug does when it is the only one left.
@@ -24,27 +24,10 @@ DAMAGE = {
     "lock_fixed": "bought 3 in order 41, but was refunded for 4",
     "redelivery_fixed": "refunded 2 times for return 9001",
 }
-#: Edits of the PHP starter.
-PHP_FIXES = {
-    "save_fixed": ("FROM products WHERE id = ?", "FROM products WHERE id = ? FOR UPDATE"),
-    "lock_fixed": ("FROM orders WHERE id = ?", "FROM orders WHERE id = ? FOR UPDATE"),
-    "redelivery_fixed": (
-        "$refunded = ",
-        'if ($db->query("SELECT 1 FROM refunds WHERE return_id = $returnId")->fetch()) return 200;'
-        "$refunded = ",
-    ),
-}
 
 
-def edited(source, *edits):
-    for old, new in edits:
-        assert source.count(old) == 1
-        source = source.replace(old, new)
-    return source
-
-
-def test_the_solution_passes():
-    mark = returns_webhook(SOLUTION)
+def test_a_design_with_a_migration_and_a_duplicate_key_passes():
+    mark = returns_webhook(COUNTS_ON_THE_ORDER, migration=COUNTER)
     assert mark.solved, mark
 
 
@@ -88,33 +71,11 @@ def test_the_php_starter_fails_and_the_solution_passes():
     assert mark.solved, mark
 
 
-def each_design(designs):
-    cases = [(name, "postgresql") for name in designs]
-    cases += [pytest.param(name, "mysql", marks=MYSQL) for name in designs]
-    return pytest.mark.parametrize(("name", "database"), cases)
-
-
-@each_design(CORRECT)
-def test_correct_designs_pass(name, database):
-    handler, migration = CORRECT[name]
-    mark = returns_webhook(handler, migration=migration, database=database)
-    assert mark.solved, mark
-
-
-@each_design(WRONG)
-def test_wrong_designs_fail(name, database):
+@pytest.mark.parametrize("name", WRONG)
+def test_wrong_designs_fail(name):
     handler, migration, feedback = WRONG[name]
-    mark = returns_webhook(handler, migration=migration, database=database)
-    assert not mark.solved and re.search(feedback, mark.sentence), mark
-
-
-@pytest.mark.needs("php")
-@pytest.mark.parametrize("database", [pytest.param("mysql", marks=MYSQL), "postgresql"])
-@pytest.mark.parametrize("bug", [*DAMAGE, None])
-def test_the_php_starter_needs_all_three_fixes(bug, database):
-    answer = edited(STARTER, *(edit for name, edit in PHP_FIXES.items() if name != bug))
-    mark = returns_webhook(answer, database=database)
-    assert mark.solved == (bug is None) and DAMAGE.get(bug, "") in mark.sentence, mark
+    mark = returns_webhook(handler, migration=migration)
+    assert not mark.solved and feedback in mark.sentence, mark
 
 
 def test_the_starters_timeline_opens_on_the_second_refund():

@@ -18,14 +18,14 @@ EXERCISES = {
     "08-cancel.php": (ch08.cancel_once, "failover breaks"),
 }
 NEEDS = {"mysql": ["mysql"], "postgresql": [], "mariadb": ["mariadb", "mysql"]}
-RUNS = [
-    pytest.param(name, database, marks=pytest.mark.needs(*needs))
-    for name in EXERCISES
+DATABASES = [
+    pytest.param(database, marks=[pytest.mark.needs(*needs), pytest.mark.stack(database)])
     for database, needs in NEEDS.items()
 ]
 
 
-@pytest.mark.parametrize(("name", "database"), RUNS)
+@pytest.mark.parametrize("database", DATABASES)
+@pytest.mark.parametrize("name", EXERCISES)
 def test_the_starter_fails_and_the_solution_passes(name, database):
     grader, feedback = EXERCISES[name]
     starter = grader(FOLDER / name, database=database)
