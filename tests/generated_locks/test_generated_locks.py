@@ -13,9 +13,14 @@ def test_one_lock_of_each_use_gets_no_false_verdict():
     assert set(others.values()) <= {"undecided"} and len(others) <= 3, others
 
 
-@pytest.mark.parametrize("work", ["push", "insert", "set", "hset"])
 @pytest.mark.parametrize(
-    "use", ["ignores_refusal", "works_after_error", "only_last_lock_counts", "no_second_check"]
+    ("use", "work"),
+    [
+        ("ignores_refusal", "push"),
+        ("works_after_error", "insert"),
+        ("only_last_lock_counts", "set"),
+        ("no_second_check", "hset"),
+    ],
 )
 def test_no_name_turns_a_violation_into_a_pass(use, work):
     grades = {name: Program(use, work, name, "status").grade() for name in NAMES}

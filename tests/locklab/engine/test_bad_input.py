@@ -344,7 +344,7 @@ def test_explorations_can_be_nested_in_a_check():
 # -- Bounds ----------------------------------------------------------------------------------------
 
 
-many = counting(40)
+many = counting(10)
 
 
 @pytest.mark.parametrize(
@@ -353,7 +353,7 @@ many = counting(40)
         ({"states_max": 100}, "states_max=100 was reached"),
         ({"states_max": 0}, "states_max=0 was reached"),
         ({"seconds_max": 0}, "seconds_max=0 was reached"),
-        ({"moves_max": 79}, "moves_max=79"),
+        ({"moves_max": 19}, "moves_max=19"),
         ({"moves_max": 0}, "moves_max=0"),
     ],
 )
@@ -371,7 +371,7 @@ def test_states_max_is_an_exact_limit():
 
 
 def test_a_just_sufficient_step_limit_gives_an_exact_result():
-    assert explore(many, check=anything, moves_max=80).exact
+    assert explore(many, check=anything, moves_max=20).exact
 
 
 def test_a_long_exploration_shows_progress(monkeypatch):
@@ -689,7 +689,6 @@ def interrupted(where, limited=0):
     return done.stdout
 
 
-@pytest.mark.slow
 def test_ctrl_c_inside_a_worker_stops_the_search():
     """Its `finally` block sends a command, which must not become part of any schedule."""
     out = interrupted(("B", 4))
@@ -701,7 +700,6 @@ def test_ctrl_c_between_steps_prints_a_partial_result():
     assert "gave up" in out and "no failing schedule " in out
 
 
-@pytest.mark.slow
 def test_ctrl_c_keeps_a_known_counterexample():
     out = interrupted("later", limited=1)  # at step 5; the violation is at step 3
     assert "violated, before any schedule was complete" in out

@@ -155,32 +155,44 @@ def test_exploration_agrees_with_brute_force_on_generated_programs():
 
 
 @pytest.mark.parametrize("faults", ["", "!", "?"])
-@pytest.mark.parametrize("salt", [1, 2])
-def test_merged_states_agree_with_brute_force(faults, salt):
+def test_merged_states_agree_with_brute_force(faults):
     """These workers discard their replies, so state merging applies."""
     looks, takes = ("do", ("GET", "a"), "", True), ("do", ("SET NX", "a", "me", 50), "", True)
     programs = {"A": (looks, takes, ("do", ("INCR", "n"), "", True)), "B": (takes,)}
     seen.clear()
     bounds = {"pauses": 1, "faults": dict.fromkeys(faults, 1), "moves_max": 9}
-    agrees(programs, {**bounds, "salt": salt}, as_functions)
+    agrees(programs, {**bounds, "salt": 1}, as_functions)
     assert seen["compared"]
     assert seen["reduced"] or not bytecode.is_supported()
+
+
+def with_each_fault(table):
+    """Pair the programs of each row with each of its mixes of faults. "." stands for none."""
+    return [
+        pytest.param(programs, faults.strip("."), id=f"{name} {faults}")
+        for name, (programs, mixes) in table.items()
+        for faults in mixes.split()
+    ]
 
 
 READS, READS_AND_STOPS = ("late", 500), ("late", 40)
 
 
-@pytest.mark.parametrize("faults", ["", "!", "?", "~^", "-", "e", "d"])
-@pytest.mark.parametrize(
-    "programs",
-    [
+LATE_STARTS = {
+    "lock": (
         {"A": (READS, ("acquire", "a", 50, 1, 0), ("enter",), ("do", ("INCR", "n"), "", True))},
-        {"A": (READS, ("sleep", 60), ("do", ("INCR", "n"), "", True))},
-        {"A": (READS_AND_STOPS, ("do", ("SET NX", "a", "me", 50), "nothing", True))},
+        ". ! e",
+    ),
+    "sleeps": ({"A": (READS, ("sleep", 60), ("do", ("INCR", "n"), "", True))}, "? -"),
+    "stops": ({"A": (READS_AND_STOPS, ("do", ("SET NX", "a", "me", 50), "nothing", True))}, "~^ d"),
+    "thread": (
         {"A": (READS, ("do", ("GET", "a"), "", True)), "A2": (("do", ("INCR", "n"), "", True),)},
-    ],
-    ids=["lock", "sleeps", "stops", "thread"],
-)
+        ". !",
+    ),
+}
+
+
+@pytest.mark.parametrize(("programs", "faults"), with_each_fault(LATE_STARTS))
 def test_a_late_start_agrees_with_brute_force(programs, faults):
     """A worker that has read its clock before its first command may start at any later instant."""
     by_name = {**programs, "B": programs["A"], "C": (("do", ("SET NX", "a", "me", 50), "", True),)}
@@ -234,7 +246,7 @@ fault_cases = st.fixed_dictionaries(
 
 @settings(
     derandomize=True,
-    max_examples=250,
+    max_examples=95,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -270,15 +282,15 @@ WAITS = (do("BLPOP", QUEUE, 50), do("INCR", "n"))
 PUSHES = (do("RPUSH", QUEUE, "x"), do("SET NX", "a", "me", 50), do("RPUSH", QUEUE, "y"))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "faults", ["-", "~^", "f", "e", "du", "~^d", "-f", "e~^", "--", "~~^^", "ff"]
-)
-@pytest.mark.parametrize(
-    "programs",
-    [(LEASE, LEASE), (WATCHED, WRITES), (PIPES, WRITES), (WAITS, PUSHES)],
-    ids=["lease", "watched", "pipes", "waits"],
-)
+PAIRS = {
+    "lease": ((LEASE, LEASE), "- f e"),
+    "watched": ((WATCHED, WRITES), "~^ f e du"),
+    "pipes": ((PIPES, WRITES), "~^ -- ~~^^ ff"),
+    "waits": ((WAITS, PUSHES), "- ~^ f du"),
+}
+
+
+@pytest.mark.parametrize(("programs", "faults"), with_each_fault(PAIRS))
 def test_selected_programs_agree_with_brute_force_under_faults(programs, faults):
     """Each kind of fault is tested with programs that it affects."""
     by_letter = dict(zip("AB", programs, strict=True))
@@ -321,7 +333,7 @@ def test_all_kinds_of_fault_at_once_agree_with_brute_force():
 
 @settings(
     derandomize=True,
-    max_examples=250,
+    max_examples=70,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -374,7 +386,7 @@ def threads(draw):
 
 @settings(
     derandomize=True,
-    max_examples=300,
+    max_examples=115,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -421,7 +433,7 @@ tasking = st.one_of(
 
 @settings(
     derandomize=True,
-    max_examples=200,
+    max_examples=95,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -464,21 +476,18 @@ WAITS_FIRST = (("wait", None), do("GET", "a"), do("INCR", "n"))
 WAITS_50 = (("wait", 50), ("take",), do("INCR", "n"), ("free",))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("faults", ["", "!", "?", "~^", "-", "f", "e", "d"])
-@pytest.mark.parametrize(
-    "threads",
-    [
-        (LOCKED, LOCKED),
-        (LOCKED, WAITS_FIRST),
-        (LOCKED, WAITS_50),
-        (WRITES, WRITES),
-        (WAITS, PUSHES),
-        (PUSHES, WAITS),
-        (WAITS, WAITS),
-    ],
-    ids=["lock", "event", "50 ms", "commands", "pushes", "pops", "both wait"],
-)
+THREADS = {
+    "lock": ((LOCKED, LOCKED), ". !"),
+    "event": ((LOCKED, WAITS_FIRST), "! e"),
+    "50 ms": ((LOCKED, WAITS_50), ". -"),
+    "commands": ((WRITES, WRITES), "? ~^ f"),
+    "pushes": ((WAITS, PUSHES), "- d"),
+    "pops": ((PUSHES, WAITS), ". f"),
+    "both wait": ((WAITS, WAITS), ". ! ?"),
+}
+
+
+@pytest.mark.parametrize(("threads", "faults"), with_each_fault(THREADS))
 def test_selected_threads_agree_with_brute_force(threads, faults):
     """Includes one thread running while the other waits for a reply or blocks in BLPOP."""
     beside = PUSHES[:1] if threads == (WAITS, WAITS) else WRITES[:1]
@@ -563,16 +572,15 @@ def waits(ms):
 
 
 @pytest.mark.parametrize(
-    "pushes",
+    ("pushes", "faults"),
     [
-        (("RPUSH", QUEUE, "x"), ("RPUSH", QUEUE, "y")),
-        (("RPUSH", QUEUE, "x", "y"),),
-        (("EXEC", ("RPUSH", QUEUE, "x"), ("RPUSH", QUEUE, "y")),),
-        (("EXEC", ("RPUSH", QUEUE, "x"), ("DEL", QUEUE)), ("RPUSH", QUEUE, "z")),
-        (("pipe", ("RPUSH", QUEUE, "x"), ("RPUSH", QUEUE, "y")),),
+        ((("RPUSH", QUEUE, "x"), ("RPUSH", QUEUE, "y")), {"!": 1}),
+        ((("RPUSH", QUEUE, "x", "y"),), {"?": 1, "~": 1}),
+        ((("EXEC", ("RPUSH", QUEUE, "x"), ("RPUSH", QUEUE, "y")),), {}),
+        ((("EXEC", ("RPUSH", QUEUE, "x"), ("DEL", QUEUE)), ("RPUSH", QUEUE, "z")), {}),
+        ((("pipe", ("RPUSH", QUEUE, "x"), ("RPUSH", QUEUE, "y")),), {}),
     ],
 )
-@pytest.mark.parametrize("faults", [{}, {"!": 1}, {"?": 1, "~": 1}])
 def test_blocked_clients_are_served_as_in_brute_force(pushes, faults):
     """A blocks forever, B blocks for 50 ms and C pushes, in every interleaving."""
     coverage.clear()

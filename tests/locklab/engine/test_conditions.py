@@ -116,7 +116,12 @@ DOUBTFUL = {
 
 @pytest.mark.parametrize(
     "name",
-    DOUBTFUL,
+    [
+        pytest.param(name, marks=pytest.mark.slow)
+        if name in ("leftover", "skipped release")
+        else name
+        for name in DOUBTFUL
+    ],
 )
 def test_a_condition_is_undecided_and_the_printed_option_accepts_it(name):
     worker, options, reason, risks, has_schedule = DOUBTFUL[name]

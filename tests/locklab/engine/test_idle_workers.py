@@ -84,7 +84,7 @@ def search(program, jobs=(10, 20), check=serializable_outcome, **options):
         for job in jobs:
             lab.redis.rpush("jobs", job)
 
-    options = {"setup": setup, "pauses": 0, "moves_max": 60, **options}
+    options = {"setup": setup, "pauses": 0, "moves_max": 60, "counting_s": 0, **options}
     return explore(program, check=check, **options)
 
 
@@ -96,17 +96,11 @@ def balance_is(amount):
     return check
 
 
-def slow(*values):
-    return [pytest.param(value, marks=pytest.mark.slow) for value in values]
-
-
 def due_in(seconds):
     return lambda lab: lab.redis.zadd("delayed", {10: EPOCH_S + seconds})
 
 
-@pytest.mark.parametrize(
-    "pop", [sleeping_pop, *slow(blocking_pop(1), blocking_pop(0), pop_with_heartbeat)]
-)
+@pytest.mark.parametrize("pop", [sleeping_pop, blocking_pop(0), pop_with_heartbeat])
 def test_workers_end_idle_and_their_jobs_are_interleaved(pop):
     correct = search(queue_worker(add, pop))
     assert (correct.verdict, correct.idle) == (HOLDS, ("A", "B"))
@@ -117,7 +111,7 @@ def test_workers_end_idle_and_their_jobs_are_interleaved(pop):
     assert racy.counterexample.trace.steps[-1].notes[-2:] == ("A ended idle", "B ended idle")
 
 
-@pytest.mark.parametrize("pop", [blocking_pop(1), *slow(sleeping_pop, blocking_pop(0))])
+@pytest.mark.parametrize("pop", [blocking_pop(1), sleeping_pop, blocking_pop(0)])
 def test_a_job_that_a_request_dispatches_is_run(pop):
     workers = {"A": queue_worker(pop=pop), "B": Program(lambda me: me.redis.rpush("jobs", 5))}
     assert search(workers, jobs=(), check=[serializable_outcome, balance_is(5)]).verdict == HOLDS
@@ -144,14 +138,14 @@ def test_a_request_may_run_between_two_jobs():
     assert search({"A": queue_worker(racy_add), "B": double}).verdict == "violated"
 
 
-@pytest.mark.parametrize("delay_s", [3_600, *slow(5, 30 * 86_400)])
+@pytest.mark.parametrize("delay_s", [5, 30 * 86_400])
 def test_a_delayed_job_is_run(delay_s):
     worker = queue_worker(add_and_acknowledge, pop_due)
     options = {"setup": due_in(delay_s), "start": "2026-01-01T00:00:00Z"}
     assert search(worker, check=[serializable_outcome, balance_is(10)], **options).verdict == HOLDS
 
 
-@pytest.mark.parametrize("bounds", [{"faults": "A!"}, *slow({"pauses": 1})])
+@pytest.mark.parametrize("bounds", [{"faults": "A!"}, {"pauses": 1}])
 def test_a_job_is_delivered_again_after_its_visibility_timeout(bounds):
     worker = queue_worker(add_and_acknowledge, pop_due)
     result = search(worker, setup=due_in(0), check=balance_is(10), first=True, **bounds)

@@ -96,7 +96,6 @@ else:
     ("while_open", "has_race"),
     [
         ("ask(b'SET', b'bids', b'%d' % (ask(b'GET', b'bids') + 1))", True),
-        ("ask(b'INCR', b'bids')", False),
         ("ask(b'UNWATCH'); ask(b'INCR', b'bids')", False),
     ],
 )

@@ -33,8 +33,17 @@ def cache_aside(old, new, in_hash=False, ttl=None, locked=False):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("options", [{}, {"ttl": 60}, {"in_hash": True}], ids=str)
-@pytest.mark.parametrize(("old", "new"), [("0", "1"), ("1", "0"), ("false", "true"), ("", "0")])
+@pytest.mark.parametrize(
+    ("old", "new", "options"),
+    [
+        ("0", "1", {}),
+        ("0", "1", {"in_hash": True}),
+        ("1", "0", {"ttl": 60}),
+        ("false", "true", {}),
+        ("", "0", {}),
+    ],
+    ids=str,
+)
 def test_a_stale_cache_entry_is_found(old, new, options):
     assert cache_aside(old, new, **options).verdict == "violated"
     assert cache_aside(old, new, **options, locked=True).verdict == "holds within bounds"

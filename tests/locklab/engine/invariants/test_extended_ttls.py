@@ -101,14 +101,12 @@ def test_an_ignored_key_is_not_compared():
     assert search(extend, check=serializable_outcome.ignoring("pass")).verdict == Verdict.HOLDS
 
 
-@pytest.mark.parametrize("pauses", [0, 1])
 @pytest.mark.parametrize("action", [extend_in_a_script, limit_the_rate, renew_a_lock])
-def test_correct_uses_of_a_ttl_hold(action, pauses):
-    assert search(action, pauses).verdict == Verdict.HOLDS
+def test_correct_uses_of_a_ttl_hold(action):
+    assert search(action, 1).verdict == Verdict.HOLDS
 
 
-@pytest.mark.parametrize("pauses", [0, 1])
-def test_an_extension_under_a_lock_holds_although_the_ttl_is_rounded(pauses):
+def test_an_extension_under_a_lock_holds_although_the_ttl_is_rounded():
     def setup(lab):
         lab.redis.set("pass", "premium", px=7_200_500)
 
@@ -117,8 +115,7 @@ def test_an_extension_under_a_lock_holds_although_the_ttl_is_rounded(pauses):
         me.redis.incrby("hours_sold", 2)
 
     assert (
-        explore(worker, check=serializable_outcome, setup=setup, pauses=pauses).verdict
-        == Verdict.HOLDS
+        explore(worker, check=serializable_outcome, setup=setup, pauses=0).verdict == Verdict.HOLDS
     )
 
 

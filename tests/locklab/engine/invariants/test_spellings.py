@@ -155,11 +155,12 @@ PROGRAMS = {
     ("final:c=2", OK): ["INCR c", "SELECT 3 | INCR c;"],
     ("final:c=2", BUG): ["SELECT 3 | SET c 1", "INCR c | SELECT 3 | SET c 1"],
 }
+#: Together they take many seconds, so only the first of each group is in the default tier.
 ROWS = [
-    (check, program, expected)
+    pytest.param(check, program, expected, marks=[pytest.mark.slow] if index else [])
     for (checks, expected), programs in PROGRAMS.items()
     for check in checks.split()
-    for program in programs
+    for index, program in enumerate(programs)
 ]
 
 
@@ -272,9 +273,8 @@ ABOUT_THE_WORK = sorted(INVARIANTS.keys() - ABOUT_KEYS)
 
 @pytest.mark.slow
 @pytest.mark.parametrize("check", [*ABOUT_THE_WORK, "at-most:1,given-back"])
-@pytest.mark.parametrize("acquire", [f"{NX};", LUA_GET])
-def test_every_other_invariant(check, acquire):
-    assert [verdict(check, guarded(acquire, is_buggy)) for is_buggy in (True, False)] == [BUG, OK]
+def test_every_other_invariant(check):
+    assert [verdict(check, guarded(LUA_GET, is_buggy)) for is_buggy in (True, False)] == [BUG, OK]
 
 
 @pytest.mark.slow

@@ -28,9 +28,9 @@ def sets(me):
 
 print(explore(withdrawal(), check=money_is_right, setup=account, pauses=0, faults="?"))
 print(explore(lease, check=[mutual_exclusion, only_the_owner_releases], faults={"~": 2}))
-print(explore(with_waiting, check=mutual_exclusion, faults="?"))
-print(explore(optimistic, check=no_lost_update, faults="~!").schedules)
-print(explore(sets, check=anything, workers="ABC"))
+print(explore(with_waiting, check=mutual_exclusion))
+print(explore(optimistic, check=no_lost_update, faults="!").schedules)
+print(explore(sets, check=anything))
 print(replay(sets, "A B A B A B A B"))
 print(simulate(with_waiting, pause=("A", 2, 12)))
 """

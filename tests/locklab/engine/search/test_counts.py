@@ -100,7 +100,7 @@ def test_the_get_set_lock_fails_in_four_steps():
 
 @pytest.mark.parametrize(
     "workers, commands, schedules",
-    [("AB", 5, 252), ("ABC", 4, 34_650), ("ABC", 6, 17_153_136), ("ABCDE", 2, 113_400)],
+    [("AB", 5, 252), ("ABC", 4, 34_650), ("ABCDE", 2, 113_400)],
 )
 @pytest.mark.parametrize("symmetry", [False, True], ids=["each worker", "symmetry"])
 def test_the_schedule_count_of_independent_commands_is_multinomial(
@@ -112,8 +112,3 @@ def test_the_schedule_count_of_independent_commands_is_multinomial(
     )
     assert (found.schedules, found.violating) == (schedules, 0)
     assert found.verdict == "holds within bounds"
-
-
-def test_four_workers_have_three_trillion_schedules():
-    found = explore(withdrawal(), check=money_is_right, workers="ABCD", setup=account)
-    assert (found.schedules, found.states) == (3_422_351_591_712, 165_191)

@@ -63,9 +63,9 @@ FORMS = {
 }
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("kept_in", ["value", "field", "JSON"])
-@pytest.mark.parametrize("form", FORMS)
+@pytest.mark.parametrize(
+    ("form", "kept_in"), [*zip(FORMS, ["value", "field", "JSON"] * 2, strict=True)]
+)
 def test_a_lease_stored_as_a_redis_timestamp_expires(form, kept_in):
     """The lock is acquired in a transaction, so only a pause can cause a violation."""
     now, write, read, ttl = FORMS[form]
@@ -178,8 +178,7 @@ def since(me, *, now, seconds):
         me.redis.get("figures")
 
 
-@pytest.mark.parametrize("seconds", [5, 90, 3600])
-@pytest.mark.parametrize("clock", ["time", "monotonic"])
+@pytest.mark.parametrize(("clock", "seconds"), [("time", 5), ("monotonic", 90), ("time", 3600)])
 def test_a_lease_duration_in_the_code_is_discovered(clock, seconds):
     worker = partial(since, now=lambda: getattr(time, clock)(), seconds=seconds)
     found = explore(worker, check=mutual_exclusion)

@@ -37,7 +37,7 @@ def script(*statements):
 
 def against_payment(cancel, setup=None, pay=PAY, **bounds):
     workers = {"A": script(*pay), "B": cancel}
-    return explore(workers, setup=setup or an_order(), check=one_winner, **bounds)
+    return explore(workers, setup=setup or an_order(), check=one_winner, counting_s=0, **bounds)
 
 
 def case(name, *values):
@@ -57,7 +57,7 @@ def lease(column, now, stale, *, database=mariadb, checks_owner=False, caches=Fa
 
     table = f"CREATE TABLE jobs (id INT PRIMARY KEY, owner CHAR(1), done INT, at {column} NULL)"
     setup = on(database, table, "INSERT INTO jobs (id, done) VALUES (1, 0)")
-    return explore(worker, setup=setup, check=one_winner)
+    return explore(worker, setup=setup, check=one_winner, counting_s=0)
 
 
 @pytest.mark.parametrize(
@@ -76,7 +76,10 @@ def lease(column, now, stale, *, database=mariadb, checks_owner=False, caches=Fa
 )
 def test_a_lease_expires(column, now, stale):
     assert lease(column, now, stale).verdict == "violated"
-    assert lease(column, now, stale, checks_owner=True).verdict == HOLDS
+
+
+def test_a_lease_whose_holder_checks_the_owner_holds():
+    assert lease("TIMESTAMP", "NOW()", OLD, checks_owner=True).verdict == HOLDS
 
 
 @pytest.mark.parametrize("database", [case("mariadb", mariadb), case("pg", postgres)])
@@ -107,7 +110,7 @@ def test_only_a_default_stores_the_time_and_only_the_loser_compares_it(database,
         return is_first
 
     setup = on(database, f"CREATE TABLE locks (id INT PRIMARY KEY, at {column})")
-    result = explore(worker, setup=setup, check=one_winner)
+    result = explore(worker, setup=setup, check=one_winner, counting_s=0)
     assert result.verdict == "violated"
     assert result.counterexample.trace.steps[-1].at_ms < timedelta(days=6).total_seconds() * 1000
 

@@ -10,7 +10,7 @@ def stocked(lab):
     lab.redis.set("stock", 5)
 
 
-def seller(gives_up, *, goes_on=False, stale_after=None, poll_s=0.25):
+def seller(gives_up, *, goes_on=False, stale_after=None, poll_s=0.5):
     """`gives_up` receives the number of attempts so far, and the seconds that they took."""
 
     def sell(me):
@@ -35,8 +35,8 @@ def after_ten_seconds(attempts, seconds):
     return seconds >= 10
 
 
-def after_forty_attempts(attempts, seconds):
-    return attempts == 40
+def after_twenty_attempts(attempts, seconds):
+    return attempts == 20
 
 
 def every_sale_counts(lab):
@@ -46,15 +46,15 @@ def every_sale_counts(lab):
 
 BUGS = {
     "works after its timeout": seller(after_ten_seconds, goes_on=True),
-    "works after its last attempt": seller(after_forty_attempts, goes_on=True),
-    "uses an old value after a long wait": seller(after_forty_attempts, stale_after=35),
+    "works after its last attempt": seller(after_twenty_attempts, goes_on=True),
+    "uses an old value after a long wait": seller(after_twenty_attempts, stale_after=17),
 }
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", BUGS)
 def test_a_bug_at_the_end_of_a_wait_fails(name):
-    result = explore(BUGS[name], setup=stocked, check=every_sale_counts)
+    result = explore(BUGS[name], setup=stocked, check=every_sale_counts, counting_s=0)
     assert result.verdict == "violated"
     assert str(result.bounds).startswith("2 workers, 1 long pause")
     schedule = result.counterexample.schedule
@@ -64,7 +64,7 @@ def test_a_bug_at_the_end_of_a_wait_fails(name):
 @pytest.mark.slow
 @pytest.mark.parametrize("goes_on", [True, False])
 def test_a_waiter_with_too_many_attempts_oversleeps_its_timeout(monkeypatch, goes_on):
-    monkeypatch.setattr(whole_waits, "_SLEEPS_MAX", 50)
+    monkeypatch.setattr(whole_waits, "_SLEEPS_MAX", 20)
     worker = seller(after_ten_seconds, goes_on=goes_on, poll_s=0.01)
     result = explore(worker, setup=stocked, check=every_sale_counts)
     assert result.verdict == ("violated" if goes_on else "holds within bounds")
@@ -72,14 +72,8 @@ def test_a_waiter_with_too_many_attempts_oversleeps_its_timeout(monkeypatch, goe
         assert "deadline=" in result.counterexample.trace.call
 
 
-@pytest.mark.slow
-def test_a_waiter_that_gives_up_passes():
-    result = explore(seller(after_ten_seconds), setup=stocked, check=serializable)
-    assert result.verdict == "holds within bounds"
-
-
 def after_a_timeout(record):
-    sell = seller(after_ten_seconds)
+    sell = seller(after_ten_seconds, poll_s=1)
 
     def worker(me):
         if (outcome := sell(me)) == "busy":

@@ -180,7 +180,11 @@ PDO_SLIPS = {
     "rollBack": (lambda db: db.rollBack(), "ROLLBACK"),
 }
 DATABASES = [
-    pytest.param(database, marks=pytest.mark.needs(server))
+    pytest.param(
+        database,
+        id=server,
+        marks=[pytest.mark.slow, pytest.mark.needs(server), pytest.mark.stack(server)],
+    )
     for database, server in [(mariadb, "mariadb"), (postgres, "postgresql")]
 ]
 

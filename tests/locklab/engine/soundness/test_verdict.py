@@ -402,7 +402,7 @@ def test_a_loop_over_different_items_is_not_a_retry_loop():
         for item in range(20):
             me.redis.incr(f"stock:{item}")
 
-    found = explore(worker, check=serializable, moves_max=14)
+    found = explore(worker, check=serializable, moves_max=14, pauses=0)
     assert (found.verdict, found.retry_loop) == ("gave up", None)
 
 

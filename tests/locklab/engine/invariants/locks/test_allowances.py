@@ -168,7 +168,7 @@ def test_a_verdict_gets_worse_without_the_allowance(allowance, monkeypatch):
             lab.shared.api = Api()
 
     def check():
-        return explore(worker, setup=setup, check=invariant or correct_lock, pauses=0)
+        return explore(worker, setup=setup, check=invariant or correct_lock, pauses=0, counting_s=0)
 
     assert (result := check()).verdict is expected, result
     others = ([each for each in group if each is not allowance] for group in ALLOWANCES)

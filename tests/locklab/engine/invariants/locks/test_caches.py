@@ -155,7 +155,6 @@ def page(status, body):
     [
         b'{"rates": null}',
         pytest.param(b'{"rates": []}', marks=pytest.mark.slow),
-        pytest.param(b'{"rates": false}', marks=pytest.mark.slow),
         b"[]",
         pytest.param(b"", marks=pytest.mark.slow),
     ],
@@ -166,9 +165,7 @@ def test_a_success_without_its_data_is_undecided_even_if_it_may_be_stale(body):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("status", "body"), [(503, b"[]"), (202, b"[]"), (200, b'{"ok": false, "error": null}')]
-)
+@pytest.mark.parametrize(("status", "body"), [(202, b"[]"), (200, b'{"ok": false, "error": null}')])
 def test_a_response_may_say_that_the_lock_is_busy(status, body):
     assert check(page(status, body)).verdict is Verdict.HOLDS
 

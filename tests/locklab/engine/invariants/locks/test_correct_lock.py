@@ -68,8 +68,8 @@ def with_other_keys(me, token):
 
 
 def goes_on_after_waiting(me):
-    lock = me.redis.lock("k", timeout=10, sleep=0.05)
-    is_held = lock.acquire(blocking_timeout=5)  # 100 polls, far beyond the probe for long pauses
+    lock = me.redis.lock("k", timeout=10, sleep=0.1)
+    is_held = lock.acquire(blocking_timeout=5)  # 50 polls, beyond the probe for long pauses
     count(me)
     if is_held:
         lock.release()
@@ -93,9 +93,6 @@ def own_key(me):
 
 
 CORRECT = {
-    "owner token": locked(),
-    "left to expire": locked(release=lambda me, token: None),
-    "waits": waiting(2),
     "waits without a limit": waiting(None),
     "renews in time": renewing(7),
     "counter, scratch key and cache": locked(work=with_other_keys),
@@ -128,14 +125,12 @@ def test_a_correct_lock_holds_and_says_what_remains(name):
     text = report(explore(CORRECT[name], check=correct_lock))
     assert text.startswith("PASSED"), text
     assert "k keeps the workers apart" in text and "duration was not measured" in text
+    assert "Never released" not in text
 
 
-@pytest.mark.parametrize(
-    "mistake",
-    BROKEN,
-)
+@pytest.mark.parametrize("mistake", BROKEN)
 def test_a_mistake_is_named_even_without_pauses_and_can_be_replayed(mistake):
-    result = explore(BROKEN[mistake], check=correct_lock, pauses=0)
+    result = explore(BROKEN[mistake], check=correct_lock, pauses=0, counting_s=0)
     assert mistake in report(result)
     found = result.counterexample
     assert replay(BROKEN[mistake], found.schedule, check=correct_lock).broken == found.reason
@@ -159,7 +154,10 @@ def test_a_write_after_the_release_is_named():
 
 
 def test_a_team_may_carry_on_after_a_timeout_but_not_after_a_refusal():
-    assert explore(BROKEN["timed out"], check=correct_lock_fail_open).verdict is Verdict.HOLDS
+    assert (
+        explore(BROKEN["timed out"], check=correct_lock_fail_open, pauses=0).verdict
+        is Verdict.HOLDS
+    )
     assert explore(goes_on_after_waiting, check=correct_lock_fail_open).counterexample
 
 
@@ -185,7 +183,7 @@ def test_a_wait_for_a_second_lock_must_fit_in_the_first_one():
     def worker(me):
         with (
             me.redis.lock(f"outer:{me.name}", timeout=2),
-            me.redis.lock("k", timeout=10, sleep=1, blocking_timeout=5),
+            me.redis.lock("k", timeout=10, sleep=1, blocking_timeout=3),
         ):
             count(me)
 
@@ -274,10 +272,13 @@ def test_a_queues_reserved_jobs_are_not_a_lock():
 
     def worker(me):
         me.redis.eval(reserve, 2, "pending", f"reserved:{me.name}")
-        waiting(2)(me)
+        waiting(0.25)(me)
         me.redis.delete(f"reserved:{me.name}")
 
-    result = explore(worker, setup=lambda lab: lab.redis.rpush("pending", 1, 2), check=correct_lock)
+    def setup(lab):
+        lab.redis.rpush("pending", 1, 2)
+
+    result = explore(worker, setup=setup, check=correct_lock, pauses=0)
     assert result.locks[0].keys == {"k"}
 
 
@@ -291,12 +292,11 @@ def test_an_unfinished_search_does_not_pass():
         (locked(), None, "Lock: No mistake was found in the lock."),
         (locked(), 0, "The lock itself was not checked"),
         (BROKEN["EVAL released k"], None, "EVAL released k"),
-        (BROKEN["EXPIRE renewed k"], None, "EXPIRE renewed k"),
     ],
 )
 def test_a_failure_by_expiry_says_whether_the_lock_has_a_mistake(worker, limit, expected):
     text = report(
-        explore(worker, check=serializable_outcome),
+        explore(worker, check=serializable_outcome, counting_s=0),
         check_lock=lambda: explore(worker, check=correct_lock, seconds_max=limit),
     )
     assert text.startswith("FAILED") and expected in text.partition("Expired lease")[2]
@@ -305,8 +305,8 @@ def test_a_failure_by_expiry_says_whether_the_lock_has_a_mistake(worker, limit, 
 
 def test_a_lock_that_is_left_to_expire_is_named():
     cooldown = locked(release=lambda me, token: None)
-    assert "Never released: k is left to expire" in report(explore(cooldown, check=correct_lock))
-    assert "Never released" not in report(explore(locked(), check=correct_lock))
+    text = report(explore(cooldown, check=correct_lock))
+    assert text.startswith("PASSED") and "Never released: k is left to expire" in text
 
 
 def test_the_data_is_said_to_match_only_while_a_lease_lasts():

@@ -6,6 +6,7 @@ import time
 import pytest
 
 from locklab import correct_lock, explore, replay
+from locklab.engine.invariants.locks import waits
 from locklab.engine.invariants.locks.search import LockSearch
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.engine.search.waiters import SKIPPED_PAUSES
@@ -80,9 +81,7 @@ def test_polls_do_not_count_towards_the_step_limit(few_attempts):
 @pytest.mark.parametrize(
     "limit, ms",
     [
-        ({"seconds": 3}, 3_000),
         ({"attempts": 31}, 3_000),
-        ({"seconds": 3, "work_s": 1}, 3_000),
         ({"seconds": 120}, 120_000),
     ],
 )
@@ -91,8 +90,15 @@ def test_the_length_of_a_wait_is_measured(limit, ms, few_attempts, searches):
     assert searches[0].waits == pytest.approx({"A": ms, "B": ms}, abs=200)
 
 
-@pytest.mark.parametrize("sleep", [0.1, 0])
-@pytest.mark.parametrize("limit", [{"attempts": 50}, {"seconds": 100}, {"seconds": 295}])
+@pytest.mark.parametrize(
+    "sleep, limit",
+    [
+        (0.1, {"attempts": 50}),
+        (0.1, {"seconds": 295}),
+        (0, {"attempts": 50}),
+        (0, {"seconds": 100}),
+    ],
+)
 def test_working_after_giving_up_fails(sleep, limit, few_attempts):
     assert_fails_and_replays(waiter(sleep, goes_on=True, work_s=1, **limit))
 
@@ -102,20 +108,19 @@ def test_a_wait_goes_on_if_that_reaches_the_end_of_the_lease(few_attempts):
     assert "followed for" not in warnings_of_pass(waiter(sleep=2), pauses=0)
 
 
-@pytest.mark.parametrize("limit", [{}, {"attempts": 120, "goes_on": True}])
-def test_otherwise_a_wait_without_a_known_limit_is_undecided(limit, few_attempts):
-    result = explore(waiter(sleep=1, **limit), check=correct_lock, pauses=0)
+def test_otherwise_a_wait_without_a_known_limit_is_undecided(few_attempts):
+    result = explore(waiter(sleep=1, attempts=120, goes_on=True), check=correct_lock, pauses=0)
     assert result.cause.reason is Reason.WAIT_UNFINISHED
     assert f"If it never gives up, add accept=[{ENDLESS!r}]" in str(result)
 
 
-@pytest.mark.parametrize("attempts", [100, 600, 1_000, 2_900])
-def test_the_usual_counts_are_reached(attempts):
-    assert_fails_and_replays(waiter(attempts=attempts, goes_on=True))
+def test_the_usual_counts_are_reached():
+    """The tests with `few_attempts` show that a wait is followed up to each of these limits."""
+    assert waits.MAX_ATTEMPTS >= 1_000
+    assert waits._TO_THE_END_MAX >= 3_000  # a TTL of 300 s, and an attempt every 100 ms
 
 
-@pytest.mark.parametrize("reductions", ["off", "on"])
-@pytest.mark.parametrize("pauses, work_s", [(0, 2), (1, 0)])
+@pytest.mark.parametrize("pauses, work_s, reductions", [(0, 2, "off"), (1, 0, "on")])
 def test_a_waiter_that_never_sleeps_is_named(pauses, work_s, reductions, few_attempts):
     worker = waiter(sleep=0, work_s=work_s)
     warnings = warnings_of_pass(worker, pauses=pauses, reductions=reductions, accept=ENDLESS)

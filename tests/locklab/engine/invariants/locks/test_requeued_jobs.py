@@ -52,34 +52,40 @@ class InTable:
         me.shared.db.execute("INSERT INTO jobs VALUES (3, ?, ?)", job, int(time.time()) + 5)
 
 
-each_queue = pytest.mark.parametrize(
-    "queue", [InList(), InDelayedSet(), InTable()], ids=["list", "delayed", "table"]
-)
-
-
 def run(queue, when_refused, check=correct_lock_fail_open):
     def worker(me):
         job = queue.take(me)
         correct(count, lambda me: when_refused(me, job))(me)
 
-    return explore(worker, setup=queue.setup, check=check, pauses=0)
+    return explore(worker, setup=queue.setup, check=check, pauses=0, counting_s=0)
 
 
-@each_queue
-def test_a_refused_job_must_return_to_its_queue(queue):
+@pytest.mark.parametrize("queue", [InDelayedSet(), InTable()], ids=["delayed", "table"])
+def test_a_refused_job_may_return_to_its_queue(queue):
+    """test_allowances.py has the same for a list."""
     assert run(queue, queue.put).verdict is Verdict.HOLDS
-    assert run(queue, lambda me, job: None).verdict is not Verdict.HOLDS
 
 
-@each_queue
-@pytest.mark.parametrize("payload", ["Array", "7"], ids=["cast", "job of the holder"])
-def test_another_payload_is_undecided_until_the_queue_is_ignored(queue, payload):
-    def put_other(me, job):
-        queue.put(me, payload)
+def test_a_refused_job_must_not_be_dropped():
+    assert run(InList(), lambda me, job: None).verdict is not Verdict.HOLDS
 
-    result = run(queue, put_other)
+
+@pytest.mark.parametrize(
+    ("queue", "payload"),
+    [(InList(), "7"), (InDelayedSet(), "Array"), (InTable(), "Array")],
+    ids=["job of the holder", "cast in a delayed set", "cast in a table"],
+)
+def test_another_payload_is_undecided(queue, payload):
+    result = run(queue, lambda me, job: queue.put(me, payload))
     assert result.verdict is Verdict.UNDECIDED
     assert "not the job that it took" in result.cause.problem
     assert payload in result.cause.problem
-    ignoring = correct_lock_fail_open.ignoring(*result.cause.retry_with["ignore"])
-    assert run(queue, put_other, ignoring).verdict is Verdict.HOLDS
+
+
+def test_the_printed_option_accepts_another_payload():
+    def put_other(me, job):
+        InList().put(me, "Array")
+
+    patterns = run(InList(), put_other).cause.retry_with["ignore"]
+    ignoring = correct_lock_fail_open.ignoring(*patterns)
+    assert run(InList(), put_other, ignoring).verdict is Verdict.HOLDS

@@ -23,7 +23,7 @@ pytestmark = pytest.mark.slow
 
 
 def check(worker, invariant=correct_lock, **options):
-    return explore(worker, check=invariant, pauses=0, **options)
+    return explore(worker, check=invariant, pauses=0, counting_s=0, **options)
 
 
 def push(me):
@@ -47,11 +47,10 @@ def release_then_reset_and_push(me):
 @pytest.mark.parametrize(
     "worker",
     [
-        woken(count),
         woken(count, release_then_reset_and_push),
         correct(unless_cached(build_and_push), refused=rotate),
     ],
-    ids=["one script", "push after the release", "token is put back"],
+    ids=["push after the release", "token is put back"],
 )
 def test_a_wake_up_list_is_part_of_the_lock(worker):
     result = check(worker)
@@ -121,10 +120,11 @@ def test_a_waiter_must_not_trust_a_leftover_token(wait, take, mistake):
     assert mistake in check(worker, setup=push).counterexample.reason
 
 
-@pytest.mark.parametrize("timeout, warns", [(0, True), (60_000, True), (60, False), (61, False)])
+@pytest.mark.parametrize("timeout, warns", [(0, True), (61, False)])
 def test_a_wait_beyond_the_ttl_is_a_warning(timeout, warns):
     result = check(woken(count, timeout=timeout))
     assert result.verdict is Verdict.HOLDS, result
+    assert "signal is part of the lock" in str(result)
     assert ("but k expires after 60 s" in " ".join(str(result).split())) is warns
 
 

@@ -36,7 +36,7 @@ def shop(lab):
 
 
 def run(worker, check=serializable, pauses=0, **bounds):
-    return explore(worker, check=check, setup=shop, pauses=pauses, **bounds)
+    return explore(worker, check=check, setup=shop, pauses=pauses, counting_s=0, **bounds)
 
 
 def new_order(me):
@@ -490,12 +490,11 @@ def test_a_large_balance_is_not_a_timestamp(balance):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("days", [30, 365])
-def test_a_number_derived_from_the_clock_may_differ_by_the_pause(days):
+def test_a_number_derived_from_the_clock_may_differ_by_the_pause():
     def activate(me):
         me.redis.set("seen", 1, ex=10)
         me.redis.incr("calls")
-        me.redis.setnx("until", int(time.time()) + days * 86_400)
+        me.redis.setnx("until", int(time.time()) + 365 * 86_400)
         me.redis.delete("seen")
 
     assert run(activate, pauses=1).verdict == Verdict.HOLDS

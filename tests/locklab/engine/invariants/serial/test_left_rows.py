@@ -66,7 +66,7 @@ def cart_with_child(me):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "prepare, tables",
-    [(own_cart, ["carts"]), (new_cart, ["carts"]), (cart_with_child, ["baskets", "carts"])],
+    [(new_cart, ["carts"]), (cart_with_child, ["baskets", "carts"])],
 )
 def test_a_losers_rows_are_undecided_until_they_are_accepted(prepare, tables):
     risks = tuple(f"leftover:{each}" for each in tables)
@@ -231,14 +231,13 @@ MARKERS = (
 RACES = oversold, duplicate_in_silence, duplicate_with_an_id, line_in_the_latest_cart
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
-    "invariant",
-    [serializable_outcome, pytest.param(serializable, marks=pytest.mark.slow)],
-    ids=["outcome", "data"],
-)
-@pytest.mark.parametrize(
-    "bug",
-    [*PREPARATIONS, *MARKERS, *RACES],
+    ("bug", "invariant"),
+    [
+        *((bug, serializable_outcome) for bug in (*PREPARATIONS, *MARKERS, *RACES)),
+        *((bug, serializable) for bug in (debited, marker_blocks_the_retry, oversold)),
+    ],
 )
 def test_accepting_hides_no_bug(bug, invariant):
     worker = bug if bug in RACES else buyer(bug)

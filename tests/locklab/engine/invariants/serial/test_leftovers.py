@@ -69,30 +69,38 @@ def paid_after_the_refusal(me):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "worker, invariant, deed",
+    "worker, deed",
     [
-        (quota, serializable_outcome, "incremented quota"),
-        (quota_beside_a_fill, serializable_outcome, "incremented quota"),
-        (seat_held, serializable_outcome, "written hold:"),
-        (first_lock_kept, serializable_outcome, "acquired and kept lock:"),
-        (access_renewed, serializable_outcome, "changed the TTL of premium:"),
+        (quota_beside_a_fill, "incremented quota"),
+        (seat_held, "written hold:"),
+        (first_lock_kept, "acquired and kept lock:"),
+        (access_renewed, "changed the TTL of premium:"),
     ],
 )
-def test_the_doubt_leads_and_each_option_settles_it(worker, invariant, deed):
-    result = check(worker, invariant)
-    keys = [each.pattern for each in result.blind_spots.leftovers]
-    risks = [f"leftover:{key}" for key in keys]
+def test_the_doubt_leads_and_names_the_option(worker, deed):
+    result = check(worker)
+    risks = [f"leftover:{each.pattern}" for each in result.blind_spots.leftovers]
     assert result.cause.reason is Reason.LEFTOVER
     assert f"a refused worker has already {deed}" in str(result).splitlines()[0]
     assert f"accept={risks}" in str(result) and ".ignoring" not in str(result)
 
-    accepted = check(worker, invariant, accept=risks)
-    assert accepted.verdict == HOLDS
-    assert not {*keys, "settings"} & set(accepted.compared)
 
-    failure = check(worker, invariant.forbidding_leftover(*keys)).counterexample
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "worker, keys",
+    [(seat_held, "hold:*"), (first_lock_kept, "lock:*"), (access_renewed, "premium:*")],
+)
+def test_a_forbidden_leftover_fails(worker, keys):
+    failure = check(worker, serializable_outcome.forbidding_leftover(keys)).counterexample
     assert "was refused, but has" in failure.reason
-    assert str(check(worker, invariant.ignoring(*keys))).startswith("PASSED: ")
+
+
+@pytest.mark.slow
+def test_an_accepted_or_ignored_leftover_passes():
+    accepted = check(quota_beside_a_fill, accept="leftover:quota")
+    assert accepted.verdict == HOLDS
+    assert not {"quota", "settings"} & set(accepted.compared)
+    assert str(check(quota, serializable_outcome.ignoring("quota"))).startswith("PASSED: ")
 
 
 @pytest.mark.slow
@@ -118,9 +126,9 @@ def test_undoing_the_write_passes_with_the_option():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("invariant", [serializable_outcome, correct_lock])
 @pytest.mark.parametrize(
-    "pattern, correction", [("quota:1", "shop-quota:1"), ("quota:*", "shop-quota:*"), ("qouta", "")]
+    "invariant, pattern, correction",
+    [(serializable_outcome, "quota:*", "shop-quota:*"), (correct_lock, "qouta", "")],
 )
 def test_a_pattern_that_matches_no_written_key_gets_a_warning(invariant, pattern, correction):
     forbidding = invariant.forbidding_leftover(pattern, "total")

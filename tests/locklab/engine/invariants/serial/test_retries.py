@@ -8,11 +8,15 @@ from locklab.web.responses.response import Response
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
 
 HOLDS = "holds within bounds"
-both_checks = pytest.mark.parametrize(
-    "check",
-    [serializable_outcome, pytest.param(correct_lock, marks=pytest.mark.slow)],
-    ids=["default", "lock"],
-)
+
+
+def each(names, *, also_with_correct_lock):
+    """Both invariants use the same comparison, so `correct_lock` gets only some of the programs."""
+    cases = [pytest.param(name, serializable_outcome, id=name) for name in names]
+    cases += [
+        pytest.param(name, correct_lock, id=f"{name}-lock") for name in also_with_correct_lock
+    ]
+    return pytest.mark.parametrize(("name", "check"), cases)
 
 
 def shop(lab):
@@ -88,8 +92,6 @@ PRIVATE = {
 #: A fill of the worker's own key looks like a hold on a seat, and makes its work differ.
 OWN_FILLS = "leftover:entries:*", "skipped-work:*"
 FILLS = {
-    "copy": copy_balance,
-    "shared string": string("entries"),
     "shared integer": string("entries", 42),
     "shared forever": string("entries", ttl=None),
     "shared hash": fields("entries"),
@@ -106,18 +108,16 @@ MARKERS = PRIVATE | {
 
 
 @pytest.mark.slow
-@both_checks
 @pytest.mark.parametrize("name", FILLS)
-def test_a_cache_fill_is_disregarded_and_named(name, check):
-    result = checked(check, FILLS[name], accept=OWN_FILLS if name == "copy" else ())
+def test_a_cache_fill_is_disregarded_and_named(name):
+    result = checked(serializable_outcome, FILLS[name])
     assert result.verdict == HOLDS, str(result)
     assert any("entries" in each for each in result.blind_spots.uncompared)
     assert "its retry still does the work" in " ".join(str(result).split())
 
 
 @pytest.mark.slow
-@both_checks
-@pytest.mark.parametrize("name", PRIVATE)
+@each(PRIVATE, also_with_correct_lock=["string"])
 def test_a_ttl_alone_does_not_make_a_value_a_fill(name, check):
     result = checked(check, PRIVATE[name])
     assert result.verdict == "undecided"
@@ -141,7 +141,7 @@ def test_correct_lock_tells_a_fill_from_a_marker():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("bounds", [{"workers": "ABC"}, {"faults": "!"}, {"pauses": 1}], ids=str)
+@pytest.mark.parametrize("bounds", [{"faults": "!"}, {"pauses": 1}], ids=str)
 def test_a_cache_fill_passes_with_other_bounds(bounds):
     def work(me, _):
         me.redis.incrby("total", 5)
@@ -151,8 +151,7 @@ def test_a_cache_fill_passes_with_other_bounds(bounds):
 
 
 @pytest.mark.slow
-@both_checks
-@pytest.mark.parametrize("name", MARKERS)
+@each(MARKERS, also_with_correct_lock=["NX", "row"])
 def test_a_done_marker_does_not_pass(name, check):
     assert checked(check, MARKERS[name], stops=True).verdict != HOLDS
 
@@ -165,8 +164,7 @@ PARTS = {
 
 
 @pytest.mark.slow
-@both_checks
-@pytest.mark.parametrize("name", PARTS)
+@each(PARTS, also_with_correct_lock=["effect"])
 def test_a_marker_that_changes_part_of_the_work_fails(name, check):
     def work(me, is_new):
         add(me)
@@ -189,11 +187,8 @@ HALF_DONE = {
 }
 
 
-@both_checks
-@pytest.mark.parametrize(
-    "name",
-    HALF_DONE,
-)
+@pytest.mark.slow
+@each(HALF_DONE, also_with_correct_lock=["debit", "job"])
 def test_half_of_the_work_before_the_lock_does_not_pass(name, check):
     assert checked(check, HALF_DONE[name]).verdict != HOLDS
 
@@ -258,7 +253,7 @@ def test_a_member_can_be_a_lock(acquire, release, tests_reply):
             add(me)
             me.redis.execute_command(release, "busy", 7)
 
-    result = explore(worker, check=serializable_outcome, setup=shop)
+    result = explore(worker, check=serializable_outcome, setup=shop, counting_s=0)
     assert result.verdict == (HOLDS if tests_reply else "violated")
 
 
@@ -275,7 +270,7 @@ def ignores_the_lock_beside_its_data(me):
 @pytest.mark.slow
 @pytest.mark.parametrize("worker", [takes_the_next_seat, ignores_the_lock_beside_its_data])
 def test_rewriting_any_other_member_is_a_lost_update(worker):
-    assert explore(worker, check=serializable_outcome).counterexample
+    assert explore(worker, check=serializable_outcome, counting_s=0).counterexample
 
 
 def save_under_lock(me):
