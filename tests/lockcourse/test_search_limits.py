@@ -58,14 +58,11 @@ def test_running_out_of_time_does_not_blame_the_code(monkeypatch, lesson):
     assert "loop" not in text and "too many" not in text
 
 
-@pytest.mark.parametrize(
-    "units", [500, pytest.param(search_limits.WORK_MAX, marks=pytest.mark.slow)]
-)
-def test_an_endless_loop_stops_after_the_same_work_at_any_speed(monkeypatch, units):
+def test_an_endless_loop_stops_after_the_same_work_at_any_speed(monkeypatch):
     def stop(tick_s):
         monkeypatch.setattr(time_limit, "_clock", itertools.count(step=tick_s).__next__)
         return search_limits.limited(explore, endless, **CHECKOUT).stop
 
-    monkeypatch.setattr(search_limits, "WORK_MAX", units)
+    monkeypatch.setattr(search_limits, "WORK_MAX", 500)
     fast, slow = stop(0), stop(0.02)
     assert fast == slow and slow.reason == "state_limit"

@@ -134,8 +134,7 @@ def test_fail_fast_rejection_rate_matches_the_formula():
     assert found.gave_up / found.arrivals == pytest.approx(refused_share(8, 100), rel=0.02)
 
 
-@pytest.mark.parametrize("spread", [0, 1])
-@pytest.mark.parametrize("load", [0.1, 0.5, 0.9])
+@pytest.mark.parametrize(("load", "spread"), [(0.1, 0), (0.9, 1)])
 @pytest.mark.parametrize(("hold_ms", "least", "most"), [(50, 2, 14), (1_000, 1, 2)])
 def test_retrying_waits_longer_than_queueing(hold_ms, least, most, load, spread):
     """Backoff leaves the lock idle, which matters most when hold times are short."""

@@ -197,16 +197,11 @@ def charge_under_a_lock(me):
     under_lock(me, lambda: me.shared.provider.send("pay"), ttl=60)
 
 
-def parameter(snippet):
-    uses_postgresql = MODELS[snippet.title][2].get("setup", provider) is not provider
-    return pytest.param(snippet, id=snippet.title, marks=[pytest.mark.slow] * uses_postgresql)
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize("snippet", [parameter(snippet) for snippet in SNIPPETS])
+@pytest.mark.parametrize("snippet", SNIPPETS, ids=lambda snippet: snippet.title)
 def test_the_checker_agrees_with_the_label(snippet):
     worker, check, bounds = MODELS[snippet.title]
-    result = explore(worker, check=check, **bounds)
+    result = explore(worker, check=check, counting_s=0, **bounds)
     assert (result.verdict == HOLDS) if snippet.safe else result.counterexample, result
     assert not result.raised or bounds.get("faults"), result
     assert snippet.case.name == snippet.related_case

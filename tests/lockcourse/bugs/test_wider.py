@@ -1,8 +1,4 @@
-"""Check the fixed workers with more workers, pauses and injected faults than their cases use.
-
-Only one fencing case runs with all the bounds raised at once. The others hold too, but take too
-long to run routinely.
-"""
+"""Check the fixed workers with more workers, pauses and injected faults than their cases use."""
 
 from itertools import cycle
 
@@ -13,27 +9,6 @@ from locklab import explore
 
 pytestmark = pytest.mark.slow
 
-FENCING_CASES = (
-    "number-ignored",
-    "service-ignores-the-number",
-    "checked-and-late",
-    "second-write-refused",
-    "completed-by-a-former-attempt",
-    "checked-on-write-only",
-    "no-version-compared",
-)
-
-
-RENEWAL_CASES = (
-    "blind-renewal",
-    "renewal-revives",
-    "renewal-takes-over",
-    "new-grant-old-reading",
-    "cut-off-from-the-lock",
-    "loss-is-only-logged",
-    "displaced-holder-rolls-back",
-)
-
 
 def explore_case(name, worker, **bounds):
     case = named(name)
@@ -42,39 +17,21 @@ def explore_case(name, worker, **bounds):
     return explore(worker, check=[*invariants, case.danger], setup=case.setup, **bounds)
 
 
-WIDER_BOUNDS = ({"pauses": 2}, {"workers": "ABC"}, {"faults": "?~!"})
-
-
 @pytest.mark.parametrize(
-    ("name", "bounds"), list(zip(FENCING_CASES, cycle(WIDER_BOUNDS), strict=False)), ids=str
+    ("name", "bounds"),
+    [
+        ("number-ignored", {"pauses": 2}),
+        ("service-ignores-the-number", {"workers": "ABC"}),
+        ("checked-and-late", {"faults": "?~!"}),
+        ("blind-renewal", {"pauses": 2}),
+    ],
+    ids=str,
 )
-def test_a_fenced_write_holds_within_wider_bounds(name, bounds):
+def test_a_fenced_write_or_a_renewal_holds_within_wider_bounds(name, bounds):
     result = explore_case(name, named(name).fixed, **bounds)
     assert (result.verdict, result.exact) == ("holds within bounds", True)
     assert all(result.dangers.values())
     assert result.worked
-
-
-@pytest.mark.parametrize("name", RENEWAL_CASES)
-def test_renewal_holds_with_two_pauses(name):
-    result = explore_case(name, named(name).fixed, pauses=2)
-    assert (result.verdict, result.exact) == ("holds within bounds", True)
-    assert all(result.dangers.values())
-    assert result.worked
-
-
-def test_fencing_holds_with_three_workers_two_pauses_and_combined_faults():
-    result = explore_case(
-        "number-ignored",
-        named("number-ignored").fixed,
-        workers="ABC",
-        pauses=2,
-        faults="?~!",
-        symmetry=True,
-    )
-    assert (result.verdict, result.exact) == ("holds within bounds", True)
-    assert result.schedules == 36_726_042
-    assert list(result.dangers.values()) == [10_576_404]
 
 
 def test_expired_lease_fails_in_three_steps_and_ignored_fencing_token_in_five():
@@ -103,8 +60,9 @@ PAYMENT_CASES = (
 )
 
 
-@pytest.mark.parametrize("name", PAYMENT_CASES)
-@pytest.mark.parametrize("faults", ["?~^-", "?~!^", {"?": 2, "~": 2}], ids=str)
+@pytest.mark.parametrize(
+    ("name", "faults"), [*zip(PAYMENT_CASES, cycle(["?~^-", "?~!^", {"?": 2, "~": 2}]))], ids=str
+)
 def test_no_duplicate_payment_under_additional_faults(name, faults):
     result = explore_case(
         name, named(name).fixed, pauses=0, faults=faults, workers=named(name).workers

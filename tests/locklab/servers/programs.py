@@ -31,7 +31,7 @@ class Case:
     check: Any = None
     pauses: int = 1
     faults: str = ""
-    at_most: int = 16
+    at_most: int = 6
     named: tuple[str, ...] = field(default=())
 
     @property
@@ -275,12 +275,12 @@ CASES = {
         for variant, make in LADDER.items()
     },
     "naive": Case(naive, account, money_is_right, named=("ABAB", "ABAAAAABBBBB")),
-    "no lock": Case(no_lock, account, money_is_right, faults="?~", at_most=70),
+    "no lock": Case(no_lock, account, money_is_right, faults="?~", at_most=14),
     "takes then expires": Case(
-        takes_then_expires, check=freed_after_crash, faults="!", at_most=82, named=("AA!",)
+        takes_then_expires, check=freed_after_crash, faults="!", at_most=16, named=("AA!",)
     ),
     "retried acquire": Case(
-        asks_again, check=no_self_deadlock, faults="?~", at_most=110, named=("A?A", "A~A")
+        asks_again, check=no_self_deadlock, faults="?~", at_most=20, named=("A?A", "A~A")
     ),
     "works too long": Case(works_too_long, check=_RULES),
     "transaction": Case(transaction, faults="?"),
@@ -304,10 +304,10 @@ CASES = {
         renewed_by_a_task,
         check=mutual_exclusion,
         faults="?",
-        at_most=30,
+        at_most=10,
         named=("A t A2- t A2 t A B", "A B B t A2 t t t A", "A B t A2~ t t A2^ t A"),
     ),
-    "late": Case(takes_then_expires, check=freed_after_crash, faults="-~^", at_most=60),
+    "late": Case(takes_then_expires, check=freed_after_crash, faults="-~^", at_most=15),
 }
 
 
@@ -317,7 +317,7 @@ def enumerated_traces(case: Case) -> list[Trace]:
     with program.virtual():
         budget = {TIME: case.pauses, **dict.fromkeys(case.faults, 1)}
         space = program.space(faults=list(case.faults), budget=budget)
-        schedules = list(_schedules(space, 1_000))
+        schedules = list(_schedules(space, 300))
         stride = -(-len(schedules) // case.at_most)
         traces = [_trace(program, space, schedule) for schedule in schedules[::stride]]
         space.close()

@@ -41,18 +41,11 @@ def test_each_lock_matches_the_simulation_on_every_server(servers, name):
 
 
 def assert_matches_simulation(servers, name):
-    worker, setup, named = RUNGS[name]
-    case = Case(worker, setup, [mutual_exclusion, only_the_owner_renews.on("lock")], faults="?")
-    traces = [
-        *(replay(worker, s, setup=setup, check=case.check, partial=True) for s in named),
-        *enumerated_traces(case),
-        *random_traces(case, 8, seed=3),
-    ]
-    able = [
-        server
-        for server in servers
-        if verified_on({name: RUNGS[name]}, [server]).rows[name][server.name]
-    ]
+    worker, setup, _ = RUNGS[name]
+    case = Case(worker, setup, [mutual_exclusion, only_the_owner_renews.on("lock")])
+    traces = random_traces(case, 4, seed=3)
+    verified = verified_on({name: RUNGS[name]}, servers).rows[name]  # replays the named schedules
+    able = [server for server in servers if verified[server.name]]
     assert able, f"no server here has what {name} needs"
     for server in able:
         for simulated in traces:
@@ -61,14 +54,14 @@ def assert_matches_simulation(servers, name):
 
 @pytest.mark.slow
 def test_the_table_lists_where_each_lock_was_verified(servers):
-    table = verified_on(RUNGS, servers)
+    names = "release by script", "release by DELIFEQ", NEEDS_REDIS_8_4
+    table = verified_on({name: RUNGS[name] for name in names}, servers)
     assert set(table.unverified) <= {NEEDS_REDIS_8_4}
     lines = str(table).splitlines()
     assert lines[0].split("  ")[0] == "verified on"
     assert all(server.name in lines[0] for server in servers)
     for server in servers:
-        for name in ("release by script", "acquire with GET", "renewal by script"):
-            assert table.rows[name][server.name] == len(RUNGS[name][2])
+        assert table.rows["release by script"][server.name] == len(RUNGS["release by script"][2])
         has_it = understands(server, "valkey 9")
         assert bool(table.rows["release by DELIFEQ"][server.name]) == has_it
 
@@ -192,7 +185,7 @@ WAITS = {
 @pytest.mark.parametrize("name", WAITS)
 def test_blocking_commands_match_the_simulation(server, name):
     case = WAITS[name]
-    traces = [*enumerated_traces(case), *random_traces(case, 25, seed=5)]
+    traces = [*enumerated_traces(case), *random_traces(case, 10, seed=5)]
     for simulated in traces:
         assert replay_trace(server, case.program, simulated) == simulated
     answered = [

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from locklab.servers import NoServer, ServerGone, available, launcher, replay_on, running
+from tests.locklab.servers.kinds import on_both_servers
 from tests.locklab.servers.programs import account, asks_again, naive
 from tests.locklab.servers.programs import two_databases as uses_database_1
 
@@ -77,6 +78,7 @@ def fake_server(folder, monkeypatch, script):
 # -- starting -------------------------------------------------------------------------------------
 
 
+@on_both_servers
 def test_a_server_reports_its_version_and_is_private(server):
     assert server.name == f"{server.kind.capitalize()} {server.version}"
     assert int(server.version.split(".")[0]) >= 7

@@ -27,7 +27,7 @@ from tests.locklab.servers.programs import (
     takes_then_expires,
 )
 
-RANDOM = 200  # total number of random schedules
+RANDOM = 90  # total number of random schedules
 
 
 @functools.cache

@@ -9,6 +9,7 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
 from locklab.engine.redis.store import FakeRedis
 from locklab.servers import running
+from tests.locklab.servers.kinds import with_both_kinds
 
 #: Expressions to return from a script. They cover each library, including its errors.
 SCRIPTS = r"""
@@ -92,6 +93,7 @@ redis.call('TIME')[1] ~= nil
 
 
 @pytest.mark.server
+@with_both_kinds
 def test_lua_libraries_match_a_real_server(kind):
     fake, different = FakeRedis(), []
     with running(kind) as server, socket.socket(socket.AF_UNIX) as real:

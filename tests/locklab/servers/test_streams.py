@@ -6,6 +6,7 @@ import pytest
 from redis import ResponseError
 
 from locklab.servers import replay_on
+from tests.locklab.servers.kinds import on_both_servers
 
 READ = "XREADGROUP GROUP g"
 #: "t" sleeps for an hour.
@@ -36,6 +37,7 @@ def sends(*commands):
     return worker
 
 
+@on_both_servers
 def test_pending_entries_and_claims(server):
     commands = COMMANDS.replace("\n", "|").split("|")
     schedule = " ".join("t" if command == "t" else "A" for command in commands)

@@ -3,6 +3,7 @@
 import pytest
 
 from locklab.servers import replay_on
+from tests.locklab.servers.kinds import on_both_servers
 from tests.locklab.servers.test_ladder import (
     NEEDS_REDIS_8_4,
     answer,
@@ -22,6 +23,7 @@ def compare(server, version, commands):
     assert replay_on(server, {"A": worker}, "A" * len(commands), setup=filled(version)).complete
 
 
+@on_both_servers
 def test_script_flags(server):
     scripts = [f"#!{line}\nreturn redis.call({call})" for line in SHEBANGS for call in CALLS]
     scripts += ["#!lua", "return server.call('GET', 'text')"]

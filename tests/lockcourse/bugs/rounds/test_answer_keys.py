@@ -169,21 +169,24 @@ SCENARIOS = {
 }
 
 
-def each(condition=lambda snippet: True):
+def each(condition=lambda snippet: True, *, languages_are_stacks=False):
     """Run a test for these pull requests, in both languages."""
     needs = {"python": ["mysql"], "php": ["mysql", "current-php", "virtual-time"]}
     cases = [
-        pytest.param(snippet, id=f"{snippet.key}-{key}", marks=pytest.mark.needs(*needs[key]))
+        pytest.param(
+            snippet,
+            id=f"{snippet.key}-{key}",
+            marks=[
+                pytest.mark.needs(*needs[key]),
+                *[pytest.mark.stack(key)] * languages_are_stacks,
+            ],
+        )
         for practice in ROUNDS.values()
         for key, snippets in practice.snippets.items()
         for snippet in snippets
         if condition(snippet)
     ]
     return pytest.mark.parametrize("snippet", cases)
-
-
-each_safe = each(lambda snippet: snippet.safe)
-each_unsafe = each(lambda snippet: not snippet.safe)
 
 
 class Program:
@@ -231,7 +234,7 @@ def test_safe_and_fixed_code_does_its_job(snippet, tmp_path):
     assert trace.complete and not trace.broken, str(trace)
 
 
-@each_safe
+@each(lambda snippet: snippet.safe, languages_are_stacks=True)
 def test_safe_code_fails_without_its_decisive_part(snippet, tmp_path):
     old, new = SCENARIOS[snippet.key].mutant[snippet.language.lower()]
     assert snippet.code.count(old) == 1
@@ -239,14 +242,14 @@ def test_safe_code_fails_without_its_decisive_part(snippet, tmp_path):
     assert result.verdict == "violated", str(result)
 
 
-@each_unsafe
+@each(lambda snippet: not snippet.safe, languages_are_stacks=True)
 def test_the_same_search_finds_the_bug_before_the_fix(snippet, tmp_path):
     program = Program(snippet, snippet.code, tmp_path)
     result = program.search(faults=program.scenario.faults, first=True)
     assert result.verdict == "violated", str(result)
 
 
-@each_unsafe
+@each(lambda snippet: not snippet.safe)
 def test_the_displayed_schedule_breaks_the_requirement(snippet, tmp_path):
     program = Program(snippet, snippet.code, tmp_path)
     moves = program.scenario.moves
