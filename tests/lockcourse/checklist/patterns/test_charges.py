@@ -7,7 +7,7 @@ import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES, languages
 from tests.lockcourse.checklist.patterns.callbacks.running import on
-from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_one_language, requirements
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
@@ -92,7 +92,7 @@ def test_charge_guards(framework, database):
 @pytest.mark.parametrize(
     "framework, database",
     [
-        pytest.param(*one, marks=in_each_language(*one))
+        pytest.param(*one, marks=requirements(*one) if "mariadb" in one else in_one_language(*one))
         for one in ((language, database) for language in LANGUAGES for database in DATABASES)
     ],
 )

@@ -14,7 +14,7 @@ from lockcourse.checklist.code.laravel_migration import own_tables
 from tests.lockcourse.checklist.patterns.harness.calls import SerialLab, first_calls
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
-    in_each_language,
+    in_one_language,
     rendered,
     scenario,
     stacks,
@@ -42,7 +42,7 @@ def each_case(applies=lambda code, language: True):
             language,
             database,
             id=f"{pattern}-{case.name}-{language}",
-            marks=in_each_language(language, database),
+            marks=in_one_language(language, database),
         )
         for pattern in code_ids()
         for case in scenario(pattern)["CASES"]

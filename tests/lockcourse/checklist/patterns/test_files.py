@@ -1,6 +1,7 @@
 """Every pattern's folder is complete, and its code is valid both as stored and as rendered."""
 
 import itertools
+import json
 import re
 import subprocess
 import sys
@@ -8,10 +9,10 @@ import sys
 import pytest
 
 from lockcourse.checklist.code.folders import PATTERNS, base_language, code_ids, languages
-from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    rendered,
     scenario,
     stacks,
 )
@@ -25,7 +26,7 @@ each_pattern = pytest.mark.parametrize("pattern", code_ids())
 
 def renderings(pattern):
     for stack, variant in itertools.product(stacks(pattern), load_text(pattern).variants):
-        yield (*stack, variant), render(pattern, *stack, variant)
+        yield (*stack, variant), rendered(pattern, *stack, variant)
 
 
 @pytest.mark.slow
@@ -89,17 +90,17 @@ def test_stored_php_is_valid(pattern):
 def test_php_qualifies_global_classes(pattern):
     """In a namespace, an unqualified name fails only when its line runs, or never matches."""
     print_unqualified = r"""
-        $source = stream_get_contents(STDIN);
         $classes = [...get_declared_classes(), ...get_declared_interfaces()];
-        foreach (PhpToken::tokenize($source) as $token) {
-            if ($token->is(T_STRING) && in_array($token->text, $classes, true)
-                && !preg_match("/^use .*\b$token->text\b/m", $source)) {
-                echo "$token->text ";
+        foreach (json_decode(stream_get_contents(STDIN)) as $source) {
+            foreach (PhpToken::tokenize($source) as $token) {
+                if ($token->is(T_STRING) && in_array($token->text, $classes, true)
+                    && !preg_match("/^use .*\b$token->text\b/m", $source)) {
+                    echo "$token->text ";
+                }
             }
         }"""
     sources = {
         code.source for key, code in renderings(pattern) if base_language(key[0]) != "python"
     }
-    for source in sources:
-        command = ["php", "-r", print_unqualified]
-        assert subprocess.check_output(command, input=source, text=True) == ""
+    command = ["php", "-r", print_unqualified]
+    assert subprocess.check_output(command, input=json.dumps([*sources]), text=True) == ""

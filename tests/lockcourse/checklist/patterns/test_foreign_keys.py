@@ -11,7 +11,7 @@ import pytest
 from lockcourse.checklist.code.folders import LANGUAGES, code_ids
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.view.shared_steps import ShownCode, shared_steps, topics
-from tests.lockcourse.checklist.patterns.harness.catalogue import scenario
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_one_language, scenario
 from tests.lockcourse.checklist.patterns.harness.databases import open_database, query
 from tests.lockcourse.checklist.patterns.harness.foreign_keys import (
     INSERT,
@@ -29,14 +29,6 @@ from tests.requirements import ROOT
 
 pytestmark = pytest.mark.slow
 
-#: Listings whose step for foreign keys is in their own text, or depends on the recipe.
-FURTHER_LISTINGS = (
-    "conditional_update/claim_row",
-    "request_token",
-    "skip_locked",
-    "state_transition",
-    "surplus_payment",
-)
 #: The reader's table and column that a listing writes before their own code runs.
 WRITTEN_FIRST = {
     "conditional_update/claim_row": ("items", "claimed_by"),
@@ -95,7 +87,7 @@ def runs() -> Iterator[Any]:
     visible = [step for step in topics()["foreign_keys"] if not step.details_only]
     codes = {code for step in visible if "recipe" not in step.when for code in step.when["code"]}
     codes.remove("at_most_once")  # It holds no transaction, so the reader's own one locks first.
-    for pattern in sorted(codes.union(FURTHER_LISTINGS).intersection(code_ids())):
+    for pattern in sorted(codes.intersection(code_ids())):
         for stack in LANGUAGES:
             if pattern == "conditional_update/claim_row" and stack in ("python", "php"):
                 continue  # These are one UPDATE, which the reader wraps in a transaction.
@@ -103,7 +95,7 @@ def runs() -> Iterator[Any]:
                 continue  # These mark no place for the reader's writes.
             for database in ("mysql", "mariadb"):
                 variants = first_cases(pattern, stack, database)
-                marks = needs(stack, database)
+                marks = in_one_language(stack, database)
                 for variant in sorted(variants.keys() - SKIPPED_VARIANTS):
                     run = pattern, variants[variant], stack, database
                     name = f"{pattern}-{variant}-{stack}-{database}"

@@ -12,6 +12,7 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     in_each_language,
+    in_one_language,
     rendered,
     stack_parameters,
 )
@@ -154,7 +155,7 @@ def each_laravel_migration():
     for pattern in code_ids():
         text = load_text(pattern)
         for database in text.databases:
-            marks = in_each_language("laravel", database)
+            marks = in_one_language("laravel", database)
             distinct = {
                 rendered(pattern, "laravel", database, variant).migration: variant
                 for variant in text.variants

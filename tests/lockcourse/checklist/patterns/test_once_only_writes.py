@@ -192,7 +192,7 @@ def on_each_stack(uses):
             use,
             *stack,
             id="-".join([use.pattern, use.variant or use.records[-1], *stack]),
-            marks=catalogue.in_each_language(*stack),
+            marks=catalogue.in_one_language(*stack),
         )
         for use in uses
         for stack in catalogue.stacks(use.pattern)

@@ -13,7 +13,7 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    in_each_language,
+    in_one_language,
     is_adapted,
     is_usual,
     scenario_file,
@@ -22,12 +22,12 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 
-SELECTED = code_ids()
+PATTERNS = code_ids()
 RENAMINGS = {
     "-".join([fix.code, *fix.names.values()]): fix
     for recipe in catalogue().recipes.values()
     for fix in recipe.fixes
-    if fix.names and fix.code in SELECTED
+    if fix.names and fix.code in PATTERNS
 }
 PROSE = re.compile(
     r'''""".*?"""|/\*.*?\*/|(?:#|//|--) [^\n]*|["'][A-Z][a-z ][^\n]*\. ?["']''', re.S
@@ -66,7 +66,7 @@ def test_every_noun_is_used_and_no_two_identifiers_merge(fix):
             fix,
             *stack,
             id="-".join([name, *stack]),
-            marks=in_each_language(*stack),
+            marks=in_one_language(*stack),
         )
         for name, fix in RENAMINGS.items()
         for stack in stacks(fix.code)

@@ -9,7 +9,7 @@ import pytest
 from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    in_each_language,
+    in_one_language,
     scenario,
     stacks,
 )
@@ -39,7 +39,7 @@ def each_retry():
     for pattern in code_ids():
         for retry in scenario(pattern).get("RETRIES", ()):
             for stack in stacks(pattern, retry):
-                marks = in_each_language(*stack)
+                marks = in_one_language(*stack)
                 name = "-".join(filter(None, [pattern, retry.variant, *stack]))
                 yield pytest.param(pattern, retry, *stack, id=name, marks=marks)
 

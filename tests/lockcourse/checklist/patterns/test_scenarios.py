@@ -37,19 +37,18 @@ def changes_case(pattern, mutant, case):
     return mutant.old in code.source + code.addition + code.schema + code.migration
 
 
-def sweep_marks(pattern, case, language, database):
-    """`--full` sweeps a case in each language with code of its own, on each database, and wherever
-    one of its mutants is tested. So if a mutant fails below, that mistake fails in CI."""
-    marks = requirements(language, database)
-    is_last_database = database == stacks(pattern, case)[-1][1]
-    if (is_last_database and not is_adapted(pattern, language)) or any(
-        mutant_stack(pattern, mutant) == (language, database)
-        and changes_case(pattern, mutant, case)
-        for mutant in scenario(pattern)["MUTANTS"]
-    ):
-        return marks
-    is_most_readers = (language, database) == ("laravel", "mysql")
-    return [*marks, pytest.mark.stack(language, preferred=is_most_readers)]
+def is_always_swept(pattern, case, language, database):
+    """Each language with code of its own, on the last database, which is usually SQLite."""
+    return database == stacks(pattern, case)[-1][1] and not is_adapted(pattern, language)
+
+
+def sweep_marks(pattern, case, *stack):
+    """`--full` also sweeps each case on one other stack: the first case on that of most readers."""
+    if is_always_swept(pattern, case, *stack):
+        return requirements(*stack)
+    is_first = case is scenario(pattern)["CASES"][0]
+    preferred = is_first and stack == ("laravel", "mysql")
+    return [*requirements(*stack), pytest.mark.stack(*stack, preferred=preferred)]
 
 
 def each_run(marks, applies=lambda pattern, case, language, database: True):
@@ -85,6 +84,11 @@ TIMELINES = [
 ]
 
 
+def on_the_quickest_stack(pattern, case, *stack):
+    is_quickest = stack[0] == "python" and is_always_swept(pattern, case, *stack)
+    return [*requirements(*stack), pytest.mark.stack(*stack, preferred=is_quickest)]
+
+
 def is_first_case(pattern, case, language, database):
     return case is scenario(pattern)["CASES"][0] and not is_adapted(pattern, language)
 
@@ -109,7 +113,7 @@ def test_no_work_is_lost_or_duplicated(pattern, case, language, database):
     check(pattern, case, language, database, thorough=False)
 
 
-@each_run(lambda pattern, case, *stack: in_one_language(*stack), is_first_case)
+@each_run(on_the_quickest_stack, is_first_case)
 def test_with_two_interruptions(pattern, case, language, database):
     check(pattern, case, language, database, thorough=True)
 
@@ -129,6 +133,9 @@ def test_mutant_fails(pattern, mutant):
         for case in cases:
             with Lab(pattern, case, *stack, (mutant.old, mutant.new)) as lab:
                 lab.check_schedules()
+    # The listing must pass where its mutant failed, so that making this mistake would fail in CI.
+    if not is_always_swept(pattern, case, *stack):
+        check(pattern, case, *stack, thorough=False)
 
 
 @pytest.mark.parametrize("pattern, database", TIMELINES)

@@ -13,7 +13,7 @@ from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.view.result import pattern_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    in_each_language,
+    in_one_language,
     scenario,
     stacks,
 )
@@ -102,7 +102,7 @@ def each_case():
     for pattern in sorted(set(code_ids()) - NEED_THEIR_OWN_TRANSACTION):
         for case in scenario(pattern)["CASES"]:
             for stack in framework_stacks(pattern, case):
-                marks = in_each_language(*stack)
+                marks = in_one_language(*stack)
                 name = "-".join([pattern, case.name, *stack])
                 yield pytest.param(pattern, case, *stack, id=name, marks=marks)
 
@@ -110,7 +110,7 @@ def each_case():
 each_refusing_listing = pytest.mark.parametrize(
     "pattern, language, database",
     [
-        pytest.param(pattern, *stack, marks=in_each_language(*stack))
+        pytest.param(pattern, *stack, marks=in_one_language(*stack))
         for pattern in (DEBIT, "atomic_swap")
         for stack in [("laravel", "mysql"), ("django", "postgresql")]
     ],

@@ -71,8 +71,8 @@ def requirements(language, database):
 
 
 def in_each_language(language, database):
-    """The marks of a test that `--full` runs in each language, on one database each."""
-    is_most_readers = (language, database) == ("laravel", "mysql")
+    """The marks of a test that `--full` runs in each language: PHP on MySQL, and Python on any."""
+    is_most_readers = (base_language(language), database) == ("php", "mysql")
     return [
         *requirements(language, database),
         pytest.mark.stack(database, preferred=is_most_readers),

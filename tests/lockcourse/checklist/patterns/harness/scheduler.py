@@ -44,7 +44,7 @@ class Scheduler:
     def _settle(self, worker):
         """Wait until the worker reaches its next step, or the server says that it is blocked."""
         deadline = time.monotonic() + HANG_SECONDS
-        while not worker.stopped.wait(0.002):
+        while not worker.stopped.wait(0.002 if self._may_be_blocked(worker) else 0.1):
             if self.lab.db and self.lab.db.is_waiting(worker.runtime.session):
                 return False
             if time.monotonic() > deadline:
@@ -55,6 +55,11 @@ class Scheduler:
         if worker.error:
             raise worker.error
         return worker.busy_at is None
+
+    def _may_be_blocked(self, worker):
+        """This only decides how often to ask the server, which costs more than most steps."""
+        has_rival = any(not other.done for other in self.workers if other is not worker)
+        return has_rival and worker in self.in_progress and worker.current[1] == "sql"
 
     def _settle_deadlock(self, worker):
         """If every worker is blocked, let the server choose a victim, and settle this one again.
@@ -174,9 +179,12 @@ def sweep(lab, function, kinds, thorough=False):
     # The other orders of a symmetric case mirror the first. One sweep checks that anyway.
     if lab.case.symmetric and not (thorough and lab.language == "python"):
         orders = orders[:1]
+    too_late = set()  # An order and a step at which its first worker is no longer interrupted.
     for then, order in itertools.product(kinds, orders):
         twice = then == "pause" or (thorough and then in ("switch", "late crash"))
         for steps in itertools.count(1):
+            if (order, steps) in too_late and not twice:
+                break  # An earlier kind has already made this run.
             for other_steps in itertools.count(1) if twice else [MAX_STEPS]:
                 run = lab.run(function, Schedule(order, steps, then, other_steps))
                 prefix = lab.trace[: steps + other_steps]
@@ -184,4 +192,5 @@ def sweep(lab, function, kinds, thorough=False):
                 if slept or not (run.interrupted and run.interrupted_other):
                     break
             if not run.interrupted:
+                too_late.add((order, steps))
                 break
