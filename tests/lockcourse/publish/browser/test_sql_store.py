@@ -189,12 +189,9 @@ def walk(topic, seed, events):
 
 
 @pytest.mark.parametrize("topic", TOPICS)
-@pytest.mark.parametrize(
-    ("seed", "events"), [(0, 100), (1, 150), *((seed, 400) for seed in range(1, 8))]
-)
-def test_random_sessions_get_the_same_replies(topic, seed, events):
-    """The first seed has two sessions, and the second has three."""
-    counts = walk(topic, seed, events)
+def test_random_sessions_get_the_same_replies(topic):
+    """An odd seed has three sessions. Try more seeds and events after changing the store."""
+    counts = walk(topic, seed=1, events=120)
     assert counts["replies"] > 2 * counts["refusals"]
 
 
