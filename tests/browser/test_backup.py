@@ -69,7 +69,7 @@ def import_(page, content):
     if isinstance(file, bytes):
         file = {"name": "work.json", "mimeType": "text/plain", "buffer": file}
     with page.expect_file_chooser() as chooser:
-        page.get_by_role("dialog").get_by_role("button", name="Import a file").press("Enter")
+        page.locator("dialog button", has_text="Import a file").press("Enter")
     chooser.value.set_files(file)
     status.locator("p").first.wait_for()
     return status.inner_text()
@@ -92,24 +92,28 @@ def test_everything_that_a_release_saved_moves_to_an_empty_browser(start):
     assert import_(page, file) == "This browser already has everything that is in the file."
 
 
-@pytest.mark.parametrize("commit", sorted(recorded("website").keys() - {"641deabd"}))
-def test_the_file_that_a_release_exported_restores_its_storage(start, commit):
+def test_the_file_that_each_release_exported_restores_its_storage(start):
     """test_saved_data.py checks that the pages show this storage."""
-    release, page = recorded("website")[commit], start({})
-    assert import_(page, release["export"]).startswith("Added ")
-    assert stored(page) == json.loads(release["export"])["entries"]
-    assert stored(page).keys() == release["storage"].keys() | release["job"]["storage"].keys()
+    page, releases = start({}), recorded("website")
+    for commit in sorted(releases.keys() - {"641deabd"}):
+        release = releases[commit]
+        page.evaluate("localStorage.clear()")
+        assert import_(page, release["export"]).startswith("Added "), commit
+        restored = stored(page)
+        assert restored == json.loads(release["export"])["entries"], commit
+        assert restored.keys() == {*release["storage"], *release["job"]["storage"]}, commit
 
 
 REVIEWS = {commit: one["website"]["six-questions"] for commit, one in recorded("reviews").items()}
 UNDATED = {commit: json.loads(one["export"]) | {"exported": ""} for commit, one in REVIEWS.items()}
 
 
-@pytest.mark.parametrize("commit", distinct(UNDATED))
-def test_the_file_that_a_release_exported_restores_its_lock_review(start, commit):
-    review, page = REVIEWS[commit], start({})
-    assert import_(page, review["export"]).startswith("Added ")
-    assert stored(page) == review["storage"]
+def test_the_file_that_each_release_exported_restores_its_lock_review(start):
+    page = start({})
+    for commit in distinct(UNDATED):
+        page.evaluate("localStorage.clear()")
+        assert import_(page, REVIEWS[commit]["export"]).startswith("Added "), commit
+        assert stored(page) == REVIEWS[commit]["storage"], commit
 
 
 def test_an_import_keeps_the_browsers_work_and_offers_the_files(start):

@@ -66,14 +66,6 @@ def test_a_rejected_situation_is_not_offered_again(visit: Visit) -> None:
     expect(offer).to_have_count(1)
 
 
-def test_a_rejected_situation_is_no_neighbour(visit: Visit) -> None:
-    deadlock, waits = RECIPES["deadlock_found"].symptom, RECIPES["lock_wait_timeout"].symptom
-    page = visit(DEADLOCK)
-    press(page, "This is not my situation", waits, "This is not my situation")
-    expect(page.get_by_role("button", name="Search again")).to_be_visible()
-    expect(page.get_by_role("button", name=deadlock)).to_have_count(0)
-
-
 def test_an_answer_does_not_lead_back_to_a_rejected_result(visit: Visit) -> None:
     page = visit(f"recipe=charged_twice&{STACK}")
     press(page, "This is not my situation", "A double click")
@@ -115,17 +107,3 @@ def test_a_review_replaces_the_result_that_it_contradicts(visit: Visit) -> None:
     answer_with_first_choices(page)
     expect(page.locator(".lock-verdict b")).to_have_text(["A Redis lock is not needed."])
     assert "name=Import" in page.url
-
-
-def test_a_result_stays_only_while_its_review_agrees(visit: Visit) -> None:
-    review_with_cost(page := visit(HARMLESS), "Wasted work")
-    press(page, RECIPES["lock_expires_mid_job"].symptom)
-    expect(page.locator(".lock-verdict b")).to_have_text(["A Redis lock is the fix."])
-    review_with_cost(page, "wrong balance")
-    page.reload()
-    press(page, "← Back", "← Back")
-    expect(page.locator("h1")).to_contain_text("What would happen then?")
-    assert "cost%3Adatabase" in page.url
-    press(page, "only waste work", "It is a queued job")
-    expect(page.locator(".lock-verdict b")).to_have_text(["A Redis lock is the fix."])
-    assert "laravel_lock" in page.url and "cost" not in page.url

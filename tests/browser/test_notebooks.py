@@ -1,36 +1,44 @@
-"""Every notebook runs to completion in a real JupyterLab."""
+"""How a real JupyterLab shows outputs. nbval and tests/notebooks run the code of every notebook."""
 
 import pytest
 
+from lockcourse.bugs.rounds import ROUNDS
 from tests.browser.conftest import READY, RUN_ALL
-from tests.browser.helpers import STEPPER, notebook
-from tests.project.source import ROOT
+from tests.browser.helpers import STEPPER, complaints, notebook
 
 pytestmark = pytest.mark.browser
-NAMES = sorted(path.name for path in (ROOT / "notebooks").glob("*.ipynb"))
+OUTPUTS = ".jp-OutputArea-output"
 NO_WIDGET = ("Error displaying widget", "Loading widget", "Error creating widget")
 
 
-def check(opened) -> None:
-    cells = opened.cells()
-    assert [error for cell in cells for error in cell["errors"]] == []
-    assert [cell["count"] for cell in cells] == list(range(1, len(cells) + 1))
+def test_a_chapter_runs_without_errors(open_notebook):
+    opened = open_notebook("11-practice.ipynb")
+    opened.show_all()
+    assert [error for cell in opened.cells() for error in cell["errors"]] == []
     assert opened.requests, "no request was seen at all, so none can be judged"
     assert opened.requests_elsewhere() == []
-    assert opened.page_errors == []
     for text in NO_WIDGET:
         assert opened.page.get_by_text(text).count() == 0
     assert opened.page.locator(".Toastify__toast").count() == 0, "something pops up over the page"
+    check_that_a_round_can_be_played_by_keyboard(opened)
+    assert opened.page_errors == []
 
 
-@pytest.mark.parametrize("name", NAMES)
-def test_notebook_runs_without_errors(open_notebook, name):
-    opened = open_notebook(name)
-    opened.show_all()
-    check(opened)
-    opened.use_dark_theme()
-    check(opened)
-    opened.screenshot(name)
+def check_that_a_round_can_be_played_by_keyboard(opened):
+    def press(label):
+        output.get_by_role("button", name=label, exact=True).first.press("Enter")
+
+    output = opened.page.locator(f"{OUTPUTS}:has(button)").first
+    press("PHP")
+    output.get_by_text("(PHP)").first.wait_for()
+    for snippet in ROUNDS["week"].snippets["php"]:
+        press("Merge it" if snippet.safe else "Do not merge it")
+        if not snippet.safe:
+            press(f"Line {snippet.faulty_lines[-1]}")
+        output.get_by_text(f": {snippet.concept}.").wait_for()
+    output.get_by_text("You scored 4 of 4.").wait_for()
+    opened.screenshot("practice")
+    assert complaints(opened.page, OUTPUTS) == []
 
 
 DOLLARS = """

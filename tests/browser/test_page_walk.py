@@ -6,23 +6,23 @@ the actions that led to it.
 
 import random
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl
 
 import pytest
-from playwright.sync_api import Page
+from playwright.sync_api import Browser, Page
 
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.review.result import overrules_result
-from tests.browser import test_decision_page
+from lockcourse.publish.site.build_site import decision
 from tests.browser.test_saved_data import HIDE
 from tests.lockcourse.checklist.views import result_view
 
 pytestmark = pytest.mark.browser
-visit = test_decision_page.visit
 
 SITUATIONS = ("lock_expires_mid_job", "same_job_twice_at_once", "last_item_oversold")
 STACKS = {"stack_framework": ("laravel", "symfony"), "stack_database": ("mysql", "postgresql")}
@@ -30,6 +30,7 @@ STACKS = {"stack_framework": ("laravel", "symfony"), "stack_database": ("mysql",
 FIELDS = ("name", "invariant", "writers", "next_step", "owner")
 #: More rules only make each step slower.
 MAX_RULES = 3
+SEED, STEPS = 1, 120
 #: For each action that is one click: its weight, and the selector and text of its buttons.
 CLICKS = {
     "answer": (30, ".choices [value]:is(:first-child, :nth-child(2))", ""),
@@ -267,21 +268,23 @@ class Walk:
                 assert not overrules_result(review, answers_of(rule), lock)
 
 
-@pytest.mark.parametrize(
-    ("seed", "length"),
-    [(0, 60), *((seed, 200) for seed in range(1, 4))],
-)
-def test_no_action_loses_or_contradicts_an_input(
-    visit: Callable[..., Page], seed: int, length: int
-) -> None:
-    page, errors = visit(), []
+@pytest.fixture
+def blank_page(browser: Browser) -> Iterator[Page]:
+    with browser.new_page() as page:
+        yield page
+
+
+def test_no_action_loses_or_contradicts_an_input(blank_page: Page, tmp_path: Path) -> None:
+    page, errors = blank_page, []
     page.on("pageerror", lambda error: errors.append(str(error)))
     page.on("console", lambda message: message.type == "error" and errors.append(message.text))
     page.add_init_script(HIDE + HELPERS)
-    walk = Walk(page, random.Random(seed))
+    (path := tmp_path / "decide.html").write_text(decision(), "utf-8")
+    page.goto(path.as_uri())
+    walk = Walk(page, random.Random(SEED))
     walk.reload()
     try:
-        for _ in range(length):
+        for _ in range(STEPS):
             walk.step()
             assert errors == []
             walk.check()

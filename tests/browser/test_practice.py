@@ -29,10 +29,9 @@ def language(page):
     return name
 
 
-@pytest.mark.parametrize(("name", "code"), [("week", "php"), ("month", "python")])
-def test_a_round_explains_each_answer_at_once_and_keeps_it(visit, name, code):
-    page = visit(f"{PRACTICE}?language={code}#{name}")
-    for snippet in ROUNDS[name].snippets[code]:
+def test_a_round_explains_each_answer_at_once_and_keeps_it(visit):
+    page = visit(f"{PRACTICE}?language=php#week")
+    for snippet in ROUNDS["week"].snippets["php"]:
         change = pull_request(page, snippet)
         assert change.locator(".answer:visible, .faulty").count() == 0
         if snippet.safe:
@@ -51,10 +50,10 @@ def test_a_round_explains_each_answer_at_once_and_keeps_it(visit, name, code):
 
     assert not page.evaluate("performance.getEntries().some(({name}) => name.includes('/run/'))")
     page.reload()
-    expect(page.locator(f"#{name} .result:visible")).to_have_text("You scored 4 of 4.")
+    expect(page.locator("#week .result:visible")).to_have_text("You scored 4 of 4.")
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
-    page.emulate_media(color_scheme="dark" if name == "week" else "light")
-    assert complaints(page, f"#{name}") == []
+    page.emulate_media(color_scheme="dark")
+    assert complaints(page, "#week") == []
 
 
 def test_a_line_is_chosen_by_clicking_its_code_but_not_by_a_double_click_on_the_verdict(visit):

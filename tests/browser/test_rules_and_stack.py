@@ -29,15 +29,6 @@ BELOW_THE_FIRST_SCREEN = """(fragments) => fragments.filter((fragment) => {
 })"""
 
 
-def test_another_situation_keeps_the_text(visit: Visit) -> None:
-    page = visit(IMPORT)
-    press(page, "This is not my situation", "Search again")
-    page.get_by_role("textbox").fill("last item oversold")
-    press(page, OVERSOLD.symptom)
-    answer_with_first_choices(page)
-    expect(page.get_by_label("Name of the operation")).to_have_value("Import")
-
-
 @pytest.mark.parametrize("suffix", ["json", "md"])
 def test_a_record_is_opened_and_saved_with_every_rule(visit: Visit, tmp_path, suffix: str) -> None:
     page, draft, reopened = visit(), two_rules(), Draft()

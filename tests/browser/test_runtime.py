@@ -10,9 +10,7 @@ from lockcourse.publish.browser.build import build
 from lockcourse.publish.browser.runnable import obstacle
 from tests.browser import website
 from tests.lockcourse.publish.browser.notebook_cells import (
-    CHAPTERS,
     code_cells,
-    first_exercise,
     needs_a_server,
 )
 
@@ -267,8 +265,7 @@ def test_a_session_recovers_from_a_failed_download_and_from_stop(browser, site, 
         assert page.evaluate(stop_two_runs) == ["AbortError", "AbortError"]
 
         page.evaluate("reports.length = 0")
-        _, solution, definitions = first_exercise("02")
-        assert run(page, solution, definitions)["mark"] == "solved"
+        assert run(page, "6 * 7")["outputs"] == [{"type": "text", "data": "42"}]
         reports = page.evaluate("reports")
 
     labels = list(dict.fromkeys(report["label"] for report in reports))
@@ -309,8 +306,8 @@ def saved_outputs(source, definitions, outputs):
     return converted
 
 
-@pytest.mark.parametrize("chapter", sorted(CHAPTERS))
-def test_every_runnable_cell_gives_its_saved_output(page, chapter):
+def test_every_runnable_cell_of_a_chapter_gives_its_saved_output(page):
+    chapter = "01"  # It uses both Redis and a database.
     runnable = [cell for cell in code_cells(chapter) if not obstacle(*cell[:2])]
     assert runnable
     for source, definitions, outputs in reversed(runnable):  # the order must not matter

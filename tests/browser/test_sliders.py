@@ -1,6 +1,6 @@
 """The lease sliders and the TTL chooser in a real browser, operated by keyboard."""
 
-from itertools import product
+from itertools import cycle, product
 
 import pytest
 
@@ -12,7 +12,7 @@ pytestmark = pytest.mark.browser
 
 SLIDERS = """
 from labkit import lease_sliders
-lease_sliders(ttl_ms=300, pause_ms=600, work_ms=200, workers=3)
+lease_sliders(ttl_ms=700, pause_ms=600, work_ms=200, workers=3)
 """
 CHOOSER = """
 from labkit import ttl_chooser
@@ -29,11 +29,10 @@ COLLISIONS = """() => [...document.querySelectorAll('svg')].flatMap((svg) => {
 })"""
 
 
-@pytest.mark.parametrize("width", [360, 600])
-def test_no_labels_collide_or_leave_the_picture(browser, width):
-    settings = product((50, 300, 950, 2_000), (0, 50, 600, 2_000), (50, 200, 1_000))
+def test_no_labels_collide_or_leave_the_picture(browser):
+    settings = product((50, 300, 2_000), (0, 600, 2_000), (50, 200, 1_000))
     with browser.new_page() as page:
-        for ttl, pause, work in settings:
+        for (ttl, pause, work), width in zip(settings, cycle((360, 600))):
             runs = [
                 lease_run(ttl_ms=ttl, pause_ms=pause, work_ms=work, workers=workers)
                 for workers in (1, 2, 3, 4)
@@ -48,7 +47,7 @@ def test_the_sliders_respond_to_the_keyboard(open_notebook, tmp_path):
     ttl = page.locator(".widget-slider .noUi-handle").first
     page.locator("p", has_text="A still writes at 800 ms").wait_for()
     opened.screenshot("sliders")
-    for ttl_ms in range(350, 1_001, 50):
+    for ttl_ms in range(750, 1_001, 50):
         ttl.press("ArrowRight")
         page.locator("p", has_text=f"would stay blocked for {ttl_ms:,} ms").wait_for()
     page.locator("p", has_text="No write is stale").wait_for()

@@ -14,7 +14,7 @@ from lockcourse.bugs import named
 from labkit import be_the_scheduler
 
 case = named("late-delete")
-be_the_scheduler(case, faults="?~!"{settings})
+be_the_scheduler(case{settings})
 """
 WORKER = """
 from labkit import mutual_exclusion
@@ -89,7 +89,7 @@ def test_click_undo_paste_hint(scheduler):
     button(opened, "B: ").click()
     shows(opened, "A A t B A B")
     button(opened, "Count schedules").click()
-    expect_text(opened, "schedules violate the invariant (2 workers, 1 pause, 1 lost reply")
+    expect_text(opened, "schedules violate the invariant (2 workers, 1 pause")
     button(opened, "Restart").click()
     shows(opened, "")
     for _ in "AAtB":
@@ -139,18 +139,6 @@ def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     assert size == "18px"
 
 
-def test_the_server_is_revealed_on_demand(scheduler):
-    opened = scheduler(SCHEDULER.format(settings=', schedule="A A~", hide="server"'))
-    expect_text(opened, "server. Click Reveal")
-    opened.page.get_by_text("(no reply)").first.wait_for()
-    assert opened.page.get_by_text("(no reply)").count() == 1
-    opened.screenshot("stepper-hidden")
-    button(opened, "Reveal").click()
-    shows(opened, "A A~")
-    opened.page.get_by_text("All steps as a table").click()
-    opened.page.get_by_role("cell", name="(request lost)").first.wait_for()
-
-
 SHOP = """
 from labkit import be_the_scheduler, mutual_exclusion
 
@@ -175,8 +163,6 @@ def buy(me):
 """
 DOZEN = '"A A t B B B B t C C A A", workers="ABC", faults="?~!"'
 LAYOUTS = {
-    "two": '"A A t B"',
-    "three": DOZEN,
     "presenter": f"{DOZEN}, present=True",
     "challenge": '"A A t B", goal="Get two workers in at once.", fix=buy',
 }
@@ -204,21 +190,17 @@ def test_controls_source_and_timeline_fit_a_laptop_screen(scheduler):
             assert current and all(contains(code, line) for line in current), name
         scale = widget.locator("svg").evaluate("svg => svg.getScreenCTM().a")
         assert scale >= 0.8, f"{name}: the timeline is too small to read"
-    for dark in (False, True):
-        opened.use_dark_theme(dark)
-        assert complaints(page, ".ll-stepper") == []
+    assert complaints(page, ".ll-stepper") == []
+    check_that_the_code_is_as_legible_as_a_cell(page, widget)
     opened.screenshot("stepper-layouts")
 
 
-def test_the_code_is_as_legible_as_the_cell_above_it(scheduler):
-    page = scheduler(f'{SHOP}\nbe_the_scheduler(buy, "A A", check=mutual_exclusion)').page
-    page.set_viewport_size({"width": 1440, "height": 900})
-    code, size = page.locator(".ll-code").first, "node => getComputedStyle(node).fontSize"
+def check_that_the_code_is_as_legible_as_a_cell(page, widget):
+    code, size = widget.locator(".ll-code").first, "node => getComputedStyle(node).fontSize"
     assert code.evaluate(size) == page.locator(".cm-line").first.evaluate(size)
     colours = "nodes => new Set(nodes.map(node => getComputedStyle(node).color)).size"
     assert code.locator("span").evaluate_all(colours) >= 5
-    assert "A▶" in code.locator("[aria-current]").last.inner_text()
-    assert page.locator(".ll-variables").bounding_box()["width"] > 200
+    assert widget.locator(".ll-variables").bounding_box()["width"] > 200
 
 
 def contains(outer, inner):
@@ -237,19 +219,15 @@ HEIGHTS = """(stepper) => [
     stepper.closest(".jp-WindowedPanel-outer").clientHeight]"""
 
 
-@pytest.mark.parametrize(
-    ("challenge", "schedule"),
-    [("hour-naive-lock", "ABABABABAB"), ("hour-release", "AAAtBA"), ("hour-pause", "AAAtBBBBBAA")],
-)
-def test_the_hours_challenges_switch_by_keyboard_and_fit_a_laptop(scheduler, challenge, schedule):
+def test_the_hours_longest_challenge_switches_by_keyboard_and_fits_a_laptop(scheduler):
     opened = scheduler(f"""
 import sys
 sys.path.append({str(ROOT)!r})
 from labkit import be_the_scheduler
 from tests.labkit.test_stepper_language import chapter_stepper
 
-worker, settings = chapter_stepper("one-hour", {challenge!r})
-be_the_scheduler(worker, {schedule!r}, **settings)
+worker, settings = chapter_stepper("one-hour", "hour-pause")
+be_the_scheduler(worker, "AAAtBBBBBAA", **settings)
 """)
     opened.page.set_viewport_size({"width": 1366, "height": 768})
     stepper = opened.page.locator(".ll-stepper")

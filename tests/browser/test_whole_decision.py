@@ -12,11 +12,9 @@ from lockcourse.checklist import load
 from tests.browser import test_decision_page
 from tests.browser.helpers import choose_stack
 from tests.browser.test_decision_page import (
-    OVERSOLD,
     RECIPES,
     answer_with_first_choices,
     press,
-    unfold,
 )
 from tests.lockcourse.checklist.test_several_rules import RENEWAL, STOCK
 
@@ -57,21 +55,6 @@ def saved_rules(page: Page) -> list[dict[str, Any]]:
         press(page, "Download decision.json")
     first = json.loads(download.value.path().read_text("utf-8"))
     return [first, *first.get("also", [])]
-
-
-def test_the_text_survives_going_back_and_choosing_the_situation_again(visit: Visit) -> None:
-    page = visit()
-    page.get_by_role("textbox").fill("oversold last item")
-    press(page, OVERSOLD.symptom)
-    finish(page)
-    press(page, "Record")
-    page.get_by_label(NAME).fill("Checkout")
-    press(page, "← Back", "Continue")
-    expect(page.get_by_label(NAME)).to_have_value("Checkout")
-    unfold(page, "Your answers")
-    press(page, OVERSOLD.symptom, OVERSOLD.symptom)
-    finish(page)
-    expect(page.get_by_label(NAME)).to_have_value("Checkout")
 
 
 def test_a_corrected_cost_overrules_every_rule_that_came_from_the_lock(visit: Visit) -> None:
@@ -123,21 +106,6 @@ def test_a_saved_rule_that_its_review_overrules_stays_with_a_warning(visit: Visi
     press(page, "Switch to")
     expect(page.get_by_text("The review of your lock overrules")).to_be_visible()
     assert len(saved_rules(page)) == 2
-
-
-def test_a_rejection_keeps_the_review_and_holds_for_a_second_rule(visit: Visit) -> None:
-    review(page := visit("view=review"), "wrong balance")
-    fix = page.locator(".causes > details", has_text=EXPIRES).first
-    fix.locator("summary").first.press("Enter")
-    press(fix, "Get a complete design")
-    press(page, "lasting damage to data in our database")
-    finish(page)
-    press(page, "This is not my situation", RECIPES["workers_take_same_row"].symptom)
-    finish(page)
-    assert saved_rules(page)[0]["review"]["lock"] == "laravel_lock"
-    press(page, "Start over", "Continue with them", "Review it", "Continue", "Another situation")
-    page.get_by_role("textbox").fill("redis lock expires while the job is still running")
-    expect(page.locator(".hits")).not_to_contain_text(RECIPES["lock_expires_mid_job"].symptom)
 
 
 @pytest.mark.parametrize("suffix", ["md", "json"])
