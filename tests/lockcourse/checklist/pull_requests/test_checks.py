@@ -7,7 +7,12 @@ import shlex
 import pytest
 
 from lockcourse.checklist.pull_requests import pull_requests
-from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
+from tests.lockcourse.checklist.pull_requests.application import (
+    Application,
+    like_mysql,
+    needs,
+    on_each,
+)
 
 #: Phrases that show that the check fails through the intended race, and not through another fault.
 RACES = {
@@ -42,9 +47,7 @@ def runs(count=None):
     """Each pull request on its first `count` databases, or once if it needs none."""
     return [
         pytest.param(
-            name,
-            database,
-            marks=needs(database or own_dialect(change)),
+            name, database, marks=like_mysql(database) if database else needs(own_dialect(change))
         )
         for name, change in pull_requests().items()
         for database in change.databases[:count] or [None]

@@ -47,11 +47,17 @@ BACKPORTS = {
 }
 
 
+def marks(suite: str, database: str) -> list[pytest.MarkDecorator]:
+    """Laravel 10 handles these errors in its own way, and needs a helper for MariaDB's 1020."""
+    is_preferred = (suite, database) in {("testing", "mysql"), ("trixie", "mariadb")}
+    return [needs(database), pytest.mark.stack(database, preferred=is_preferred)]
+
+
 @pytest.mark.needs("laravel-10")
 @pytest.mark.parametrize(
     ("name", "suite", "database"),
     [
-        pytest.param(name, suite, db, marks=needs(db))
+        pytest.param(name, suite, db, marks=marks(suite, db))
         for name, change in pull_requests().items()
         for suite in ("testing", "trixie")
         for db in change.databases

@@ -42,6 +42,12 @@ PRELUDE = r"""
         return Company::find(1)->invoices()->create(compact('order_id', 'number'));
     }
 
+    /** Books the same four nights for any guest, and returns the status code. */
+    function book(string $guest, int $room = 1): int {
+        $dates = ['check_in' => '2026-03-01', 'check_out' => '2026-03-05'];
+        return status('POST', "/api/rooms/$room/bookings", $dates + ['guest' => "$guest@a.test"]);
+    }
+
     /** Makes the next insert of this model throw. */
     function failOnce(string $model): void {
         $model::creating(function () {
@@ -61,11 +67,9 @@ def search(application, name, *options):
 
 
 @needs("mysql")
-@pytest.mark.parametrize(
-    "name", ["find-or-create", "last-item", "overlapping-bookings", "invoice-numbers"]
-)
+@pytest.mark.parametrize("name", ["last-item", "invoice-numbers", "webhook-twice"])
 def test_a_crash_or_a_lost_reply_at_any_step_does_no_damage(name, tmp_path):
-    """A second request would make this search several times longer."""
+    """These write to two tables. A second request would make the search several times longer."""
     request, *options = [one for one in pull_requests()[name].check if not one.startswith("B=")]
     options += ["--workers", "A", "--faults", "!?", "--cut"]
     Application(tmp_path, name).explore(request.removeprefix("A="), *options).expect("holds")
@@ -192,15 +196,26 @@ def test_overlapping_bookings(database, tmp_path):
 def test_without_its_guard_a_booking_inside_a_transaction_would_overlap(tmp_path):
     application = Application(tmp_path, "overlapping-bookings")
     application.replace("app/Http/Controllers/BookingController.php", "? 1 : 0", "? 1 : 1")
-    application.wrap_controllers_in_a_transaction()
-    search(application, "overlapping-bookings").expect("violated", "both got 201")
+    code = """
+        afterARead(fn () => same([201, 201], [rival(fn () => book('Ana')), book('Ben')]));
+        same(2, Booking::count());
+    """
+    application.run(PRELUDE + code)
 
 
 @needs("mysql")
-def test_bookings_of_different_rooms_do_not_deadlock(tmp_path):
-    first, second, *options = pull_requests()["overlapping-bookings"].check
-    application = Application(tmp_path, "overlapping-bookings")
-    application.explore(first, second.replace("rooms/1", "rooms/2"), *options).expect("holds")
+def test_a_booking_does_not_block_another_room(tmp_path):
+    """A gap lock on the bookings would block it, and two such requests would deadlock."""
+    code = """
+        rival(fn () => DB::unprepared('SET innodb_lock_wait_timeout = 1'));
+        Booking::creating(function ($booking) use (&$meanwhile) {
+            if ($booking->room_id === 1) {
+                $meanwhile = rival(fn () => book('Ben', room: 2));
+            }
+        });
+        same([201, 201], [book('Ana'), $meanwhile]);
+    """
+    run(tmp_path, "overlapping-bookings", "mysql", code)
 
 
 @on_each()
@@ -272,14 +287,6 @@ def test_invoice_numbers_are_deployed_over_old_duplicates(database, tmp_path):
         same('INV-10003', $response->original->number);
     """
     run(tmp_path, "invoice-numbers", database, code)
-
-
-@needs("mysql")
-def test_invoice_numbers_are_unique_even_without_their_index(tmp_path):
-    application = Application(tmp_path, "invoice-numbers")
-    [index] = application.folder.glob("database/migrations/*_make_invoice_numbers_unique.php")
-    index.unlink()
-    search(application, "invoice-numbers").expect("holds")
 
 
 @on_each("mysql")

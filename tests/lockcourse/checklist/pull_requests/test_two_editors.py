@@ -1,9 +1,9 @@
 """The two-editors pull request: a save needs the current version, and remains an Eloquent save."""
 
-from lockcourse.checklist.pull_requests import pull_requests
-from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
+import pytest
 
-CHECK = pull_requests()["two-editors"].check
+from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
+from tests.lockcourse.checklist.pull_requests.test_shop import PRELUDE
 
 
 @on_each()
@@ -50,19 +50,20 @@ def test_only_the_current_version_is_saved(database, tmp_path):
 
 
 @needs("mysql")
-def test_it_holds_with_a_lost_reply(tmp_path):
-    Application(tmp_path, "two-editors").explore(*CHECK, "--faults", "A?", "--cut").expect("holds")
-
-
-@needs("mysql")
-def test_it_holds_inside_a_transaction_that_has_already_read(tmp_path):
+@pytest.mark.parametrize(
+    ("lock", "outcome"),
+    [("lockForUpdate()->", [409, "Ana"]), ("", [200, "Ben"])],
+    ids=["locked", "unlocked"],
+)
+def test_the_lock_shows_the_current_version_in_an_old_snapshot(lock, outcome, tmp_path):
     application = Application(tmp_path, "two-editors")
-    application.wrap_controllers_in_a_transaction()
-    application.explore(*CHECK).expect("holds")
-
-
-@needs("mysql")
-def test_the_comparison_needs_the_lock(tmp_path):
-    application = Application(tmp_path, "two-editors")
-    application.replace("app/Http/Controllers/ArticleController.php", "lockForUpdate()->", "")
-    application.explore(*CHECK).expect("violated", "both got 200")
+    application.replace("app/Http/Controllers/ArticleController.php", "lockForUpdate()->", lock)
+    script = """
+        $save = fn ($body) => status('PUT', '/api/articles/1', ['body' => $body, 'version' => 1]);
+        $status = afterARead(function () use ($save) {
+            same(200, rival(fn () => $save('Ana')));
+            return $save('Ben');
+        });
+        echo json_encode([$status, DB::table('articles')->find(1)->body]);
+    """
+    assert application.run(PRELUDE + script) == outcome

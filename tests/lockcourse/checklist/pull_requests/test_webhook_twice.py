@@ -52,11 +52,10 @@ def test_only_a_committed_credit_uses_up_an_id(tmp_path, database):
 
 
 @needs("mysql")
-@pytest.mark.parametrize("faults", [["A!"], ["A?", "--cut"]], ids=["crash", "lost reply"])
-def test_the_other_delivery_credits_the_wallet_once(tmp_path, faults):
+def test_after_a_crash_the_other_delivery_credits_the_wallet_once(tmp_path):
     Application(tmp_path, "webhook-twice").explore(
         *pull_requests()["webhook-twice"].check,
-        *("--check", "SELECT * FROM wallets WHERE balance <> 50", "--faults", *faults),
+        *("--check", "SELECT * FROM wallets WHERE balance <> 50", "--faults", "A!"),
     ).expect("holds")
 
 
