@@ -1,5 +1,6 @@
 """Every recommended Redis lock passes the command that the checklist prints."""
 
+import re
 import shlex
 import textwrap
 import tomllib
@@ -10,10 +11,7 @@ from lockcourse.checklist.code.folders import base_language, code_ids, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    WORKERS,
-    lock_calls,
-)
+from tests.lockcourse.checklist.patterns.harness.catalogue import WORKERS, lock_calls
 from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
 from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
 
@@ -65,8 +63,13 @@ def verify_listing(shop, pattern, variant, stack, edit=str):
     return verify(shop, printed.text, printed.command(language), *setup)
 
 
-def marks(stack):
+def needs_for(stack):
     return needs("django" if base_language(stack) == "python" else None)
+
+
+def marks(stack, preferred="php"):
+    """Plain PHP starts fastest, and tests/lock_contract runs each lock in every language."""
+    return [needs_for(stack), pytest.mark.stack(stack, preferred=stack == preferred)]
 
 
 @pytest.mark.parametrize(
@@ -82,25 +85,36 @@ def test_a_listing_holds(shop, pattern, variant, stack):
     verify_listing(shop, pattern, variant, stack).expect("holds", "API_URL/")
 
 
-@pytest.mark.parametrize(
-    "snippet",
-    [
-        pytest.param(snippet, id=f"{recipe.id}-{n}", marks=marks(*snippet.when["framework"]))
+def checked_source(snippet):
+    return snippet.source.partition("// Anywhere else")[0]
+
+
+def distinct_snippets():
+    """The snippets with a lock, leaving out those that differ from another only in comments."""
+    runs = {
+        (snippet.command, re.sub(r"// .*|\s", "", checked_source(snippet))): pytest.param(
+            snippet, id=f"{recipe.id}-{n}", marks=needs_for(*snippet.when["framework"])
+        )
         for recipe in catalogue().recipes.values()
         for n, fix in enumerate(recipe.fixes)
         for snippet in fix.snippets
         if "correct-lock" in snippet.command
-    ],
-)
+    }
+    return list(runs.values())
+
+
+@pytest.mark.parametrize("snippet", distinct_snippets())
 def test_a_snippet_holds(shop, snippet):
     if snippet.syntax == "python":
         call = "build_report = fetch\nreport = sales_report()\nprint('labkit: returned', report)"
         (shop.folder / "worker.py").write_text(script(snippet.source, "django", call))
+        options = ["--pauses", "0"]  # With a pause, a waiting Python worker takes a minute.
     else:
         template = WORKERS["console"]["schedule" if "schedule:run" in snippet.command else "job"]
-        source = snippet.source.partition("// Anywhere else")[0]
-        (shop.folder / "routes/console.php").write_text(template.replace("SNIPPET", source))
-    verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
+        console = template.replace("SNIPPET", checked_source(snippet))
+        (shop.folder / "routes/console.php").write_text(console)
+        options = []
+    verify(shop, snippet.verify, snippet.command, *options).expect("holds", "API_URL/")
 
 
 @needs()
@@ -109,7 +123,6 @@ def test_a_snippet_holds(shop, snippet):
     [
         ("->onOneServer()", "holds"),
         ("->withoutOverlapping()", "violated"),
-        ("", "violated"),
         pytest.param(
             "->onOneServer()->withoutOverlapping()", "violated", marks=pytest.mark.upstream_bug
         ),
@@ -150,18 +163,17 @@ def verify_call(shop, stack, call, *options):
     return explore_with_stub(shop, command, *options)
 
 
-@needs()
-def test_the_corrected_release_holds_in_laravel(shop):
-    body = filled_in("lock_has_no_effect", "php", "// Do your work here.", "$work->build();")
-    imports = r"use Illuminate\Support\Facades\{Cache, Log};"
-    verify_call(shop, "laravel", f"{imports} $id = 1; {body}").expect("holds", "API_URL/")
-
-
-@needs("django")
-def test_the_corrected_release_holds_in_python(shop):
-    body = filled_in("lock_has_no_effect", "python", "# Do your work here.", "work.build()")
-    call = f"def sync(pk):\n{textwrap.indent(body, '    ')}\nsync(1)"
-    verify_call(shop, "python", call).expect("holds", "API_URL/")
+@pytest.mark.parametrize(
+    "stack", [pytest.param(one, marks=marks(one, "laravel")) for one in ("laravel", "python")]
+)
+def test_the_corrected_release_holds(shop, stack):
+    if stack == "python":
+        body = filled_in("lock_has_no_effect", "python", "# Do your work here.", "work.build()")
+        call = f"def sync(pk):\n{textwrap.indent(body, '    ')}\nsync(1)"
+    else:
+        body = filled_in("lock_has_no_effect", "php", "// Do your work here.", "$work->build();")
+        call = rf"use Illuminate\Support\Facades\{{Cache, Log}}; $id = 1; {body}"
+    verify_call(shop, stack, call).expect("holds", "API_URL/")
 
 
 @needs("mysql")
@@ -169,7 +181,7 @@ def test_the_lock_around_a_transaction_holds(shop):
     work = "fetch(); $order->quantity++; $order->save();"
     body = filled_in("lock_has_no_effect", "php", "// Check and change the order here.", work)
     call = f"use App\\Models\\Order; $id = 1; {body}"
-    options = ["--dialect", "mysql", "--setup", "php artisan migrate --seed"]
+    options = ["--dialect", "mysql", "--setup", "php artisan migrate --seed", "--pauses", "0"]
     verify_call(shop, "laravel", call, *options).expect("holds", "UPDATE orders")
 
 

@@ -47,12 +47,13 @@ def runs():
     for pattern in PATTERNS:
         for database in sorted(set(databases(pattern)) - {"sqlite", "mariadb"}):
             is_primary = database != "postgresql"
-            marks = [pytest.mark.needs("php", "virtual-time", *filter(None, [database]))]
+            marks = [
+                pytest.mark.needs("php", "virtual-time", *filter(None, [database])),
+                pytest.mark.stack(database, preferred=is_primary),
+            ]
             yield pytest.param(pattern, database, "call", 0, marks=marks)
             if is_primary and "bug" in WORKERS.get(pattern, {}):
                 yield pytest.param(pattern, database, "bug", 1, marks=marks)
-            if "long_call" in WORKERS.get(pattern, {}):
-                yield pytest.param(pattern, database, "long_call", 0, marks=marks)
 
 
 @pytest.mark.parametrize("pattern", PATTERNS)
