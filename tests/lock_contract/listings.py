@@ -6,6 +6,8 @@ import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
+import pytest
+
 from lockcourse.checklist.code.folders import PATTERNS, base_language, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
@@ -98,6 +100,11 @@ def snippet_listing(place, stack, quote="", uses=(), before="", edits=None, call
         source = f"{before}\ndef body(pk=1, order_id=1):\n{textwrap.indent(code, '    ')}"
         call = "print(body())"
     return Listing("-".join([place, *re.findall(r"\w+", quote)]), stack, source, call, **fields)
+
+
+def in_one_language(names):
+    """Parameters with which `--full` runs each pattern's lock in one language, and each snippet."""
+    return [pytest.param(name, marks=pytest.mark.stack(LISTINGS[name].stack)) for name in names]
 
 
 LISTINGS = {

@@ -1,10 +1,13 @@
 """A real Redis server, and the ways in which it fails."""
 
+import atexit
 import signal
 import socket
 import subprocess
+import tempfile
 import time
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
+from functools import cache
 
 import redis
 
@@ -77,14 +80,11 @@ class Server:
     @contextmanager
     def loading(self):
         """The server has restarted, and answers LOADING."""
-        filler = {f"filler:{number}": "x" * 1024 for number in range(20_000)}
-        self.client.mset(filler)
         with self.down():
             slowly = "--key-load-delay 1000 --loading-process-events-interval-bytes 1024"
-            self._start(*slowly.split(), is_loading=True)
+            self._start(*slowly.split(), "--dir", _large_dump().name, is_loading=True)
             yield
             self._stop()
-        self.client.delete(*filler)
 
     @contextmanager
     def failed_over(self):
@@ -134,3 +134,14 @@ class Server:
         """Close the other connections, as the server's `timeout` does."""
         self.client.client_kill_filter(_type="normal", skipme=True)
         yield
+
+
+@cache
+def _large_dump():
+    """Return a folder with the dump of a server that has many keys."""
+    folder = tempfile.TemporaryDirectory(prefix="locklab-dump-")
+    atexit.register(folder.cleanup)
+    with closing(Server(folder.name)) as server:
+        server.client.mset({f"filler:{number}": "x" * 1024 for number in range(20_000)})
+        server.client.save()
+    return folder

@@ -18,6 +18,7 @@ from django.conf import settings
 
 settings.configure(REDIS_URL=sys.argv[1])
 app = celery.Celery("shop", broker=sys.argv[2], backend=sys.argv[3] or None)
+app.conf.result_backend_transport_options = dict(retry_policy=dict(max_retries=2))
 Report = Mock()
 {listing}
 
@@ -54,14 +55,14 @@ class CeleryWorker(ExitStack):
         return log
 
 
-@pytest.mark.parametrize("has_backend, seconds", [(False, 5), (True, 30)])
-def test_the_task_survives_if_its_broker_is_down_too(server, has_backend, seconds):
+@pytest.mark.parametrize("has_backend", [False, True])
+def test_the_task_survives_if_its_broker_is_down_too(server, has_backend):
     with CeleryWorker(server, server.url, server.url * has_backend) as worker:
         worker.wait_for("Delivered")
         with server.down():
             worker.proceed()
             worker.wait_for("Could not acquire")
-            time.sleep(seconds)  # Longer than Celery's own retries.
+            time.sleep(5)  # Longer than Celery's own retries.
         worker.wait_for("succeeded")
 
 

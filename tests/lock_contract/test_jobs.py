@@ -11,7 +11,7 @@ from dataclasses import replace
 import pytest
 
 from lockcourse.checklist.shared_texts import shared_text
-from tests.lock_contract.listings import LISTINGS, find
+from tests.lock_contract.listings import LISTINGS, find, in_one_language
 from tests.lock_contract.rules import FAULTS_BEFORE
 from tests.lock_contract.worker import Worker
 
@@ -51,19 +51,9 @@ for name, recipe, released_by in [
     )
 
 
-each_job = pytest.mark.parametrize("name", JOBS)
-
-
-@each_job
-def test_a_failover(name, server):
-    """In Python, the client has none of the library notes' options."""
-    with Worker(JOBS[name], server) as worker:
-        normal = worker.call()
-        outcome = worker.call(before=server.failed_over)
-        assert (outcome.error, outcome.result, outcome.runs) == ("", normal.result, normal.runs)
-
-
-@pytest.mark.parametrize("name", [one for one in JOBS if "OUTAGE_SECONDS" in JOBS[one].source])
+@pytest.mark.parametrize(
+    "name", in_one_language(one for one in JOBS if "OUTAGE_SECONDS" in JOBS[one].source)
+)
 def test_timeouts_count_towards_the_deadline(name, server):
     listing = LISTINGS[name]
     source = listing.source.replace("OUTAGE_SECONDS = 60", "OUTAGE_SECONDS = 3")
@@ -72,8 +62,10 @@ def test_timeouts_count_towards_the_deadline(name, server):
         assert outcome.error and outcome.seconds <= 1
 
 
-@each_job
-def test_an_outage(name, server):
+@pytest.mark.parametrize("name", JOBS)
+def test_a_failover_and_an_outage(name, server):
+    """In Python, the client has none of the library notes' options for a failover."""
+
     @contextmanager
     def down_until_the_lock_expires():
         with server.down():
@@ -86,6 +78,8 @@ def test_an_outage(name, server):
     with Worker(job, server) as worker:
         normal = worker.call()
         assert normal.runs and not (normal.error or normal.log), normal
+        outcome = worker.call(before=server.failed_over)
+        assert (outcome.error, outcome.result, outcome.runs) == ("", normal.result, normal.runs)
         faults = [{"before": getattr(server, name)} for name in FAULTS_BEFORE]
         for fault in [*faults, {"during": during}]:
             outcome = worker.call(seconds=OUTAGE_SECONDS, **fault)

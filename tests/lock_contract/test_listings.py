@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from lockcourse.checklist.code.folders import code_file, code_ids, languages, read
-from tests.lock_contract.listings import ENTRIES, LISTINGS, SNIPPETS, find
+from tests.lock_contract.listings import ENTRIES, LISTINGS, SNIPPETS, find, in_one_language
 from tests.lock_contract.rules import Contract
 from tests.lock_contract.worker import Worker
 
@@ -15,16 +15,17 @@ ACQUIRES = re.compile(r"Cache::lock|\.lock\(|createLock\(|= acquireLock\(")
 needs_servers = pytest.mark.needs("current-php", "redis-server")
 
 
-@pytest.fixture(params=LISTINGS)
-def listing(request):
-    needs_new_laravel = request.param in ("03-Cache-lock", "06b-Cache-flexible")
-    if needs_new_laravel and request.config.getoption("php") == "trixie":
+@pytest.fixture
+def listing(name, pytestconfig):
+    needs_new_laravel = name in ("03-Cache-lock", "06b-Cache-flexible")
+    if needs_new_laravel and pytestconfig.getoption("php") == "trixie":
         pytest.skip("Laravel 10 has neither refresh() nor flexible().")
-    listing = LISTINGS[request.param]
+    listing = LISTINGS[name]
     return replace(listing, source=re.sub(r"(OUTAGE_\w+ =) \d+", r"\1 1", listing.source))
 
 
 @needs_servers
+@pytest.mark.parametrize("name", LISTINGS)
 def test_outages_expiry_and_idle_connections(listing, server):
     with Worker(listing, server) as worker:
         contract = Contract(listing, worker)
@@ -33,6 +34,7 @@ def test_outages_expiry_and_idle_connections(listing, server):
 
 
 @needs_servers
+@pytest.mark.parametrize("name", in_one_language(LISTINGS))
 def test_a_failover(listing, server):
     if listing.stack == "django" and listing.fails_open:  # These snippets create their own client.
         listing = replace(listing, source=f"{listing.source}\nredis = client")
@@ -41,6 +43,7 @@ def test_a_failover(listing, server):
 
 
 @needs_servers
+@pytest.mark.parametrize("name", in_one_language(LISTINGS))
 def test_stalls(listing, server):
     with Worker(listing, server, timeout=0.3) as worker:
         contract = Contract(listing, worker)
@@ -50,7 +53,7 @@ def test_stalls(listing, server):
 
 @needs_servers
 @pytest.mark.parametrize(
-    "name", [name for name in LISTINGS if name.endswith(("-laravel", "-symfony"))]
+    "name", in_one_language(name for name in LISTINGS if name.endswith(("-laravel", "-symfony")))
 )
 def test_on_predis(name, server, pytestconfig):
     listing = LISTINGS[name]

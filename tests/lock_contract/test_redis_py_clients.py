@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from tests.lock_contract.listings import LISTINGS
+from tests.lock_contract.listings import LISTINGS, in_one_language
 from tests.lock_contract.worker import Worker
 
 pytestmark = pytest.mark.needs("current-php", "redis-server")
@@ -34,7 +34,7 @@ def test_a_blocking_pool(name, server):
     survives_an_outage(name, OLD_BLOCKING_POOL, server)
 
 
-@pytest.mark.parametrize("name", JOBS)
+@pytest.mark.parametrize("name", in_one_language(JOBS))
 def test_a_cluster(name, server):
     server.become_a_cluster()
     survives_an_outage(name, CLUSTER, server)
