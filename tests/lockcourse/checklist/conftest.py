@@ -1,9 +1,11 @@
 """Shared fixtures for the checklist's tests."""
 
 from contextlib import suppress
+from functools import cache
 
 import pytest
 
+from lockcourse.checklist.code.rendering import render_for_reader
 from locklab.servers import running
 from tests.lockcourse.checklist.brokers import aws
 from tests.lockcourse.checklist.running import (
@@ -12,6 +14,20 @@ from tests.lockcourse.checklist.running import (
     postgresql_database,
     sqlite_database,
 )
+
+_render_once = cache(render_for_reader)
+
+
+@pytest.fixture
+def cached_listings(monkeypatch):
+    """Render each listing once, for tests of many results. Rendering takes half of their time."""
+
+    def render(*listing, **options):
+        # Constants and earlier listings cannot be hashed.
+        is_plain = not options and all(isinstance(part, str) for part in listing)
+        return _render_once(*listing) if is_plain else render_for_reader(*listing, **options)
+
+    monkeypatch.setattr("lockcourse.checklist.view.result.render_for_reader", render)
 
 
 @pytest.fixture(scope="session")

@@ -5,13 +5,11 @@ import re
 import pytest
 
 from lockcourse.checklist.code.texts import Conditional
-from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.pull_requests import pull_requests
 from lockcourse.checklist.shared_texts import expand_comments, shared_text
 from lockcourse.checklist.view.lead import step_groups
 from lockcourse.checklist.view.markdown import pull_request
 from lockcourse.checklist.view.text import first_screen_text
-from tests.lockcourse.checklist.recipes.lengths import first_screens
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.views import result_view
 
@@ -26,6 +24,18 @@ def shown_code(view):
     return prose("\n".join(block["source"] for block in view["lead"]["code"]))
 
 
+def comment_faults(view):
+    """test_every_result.py applies this to each result."""
+    code = shown_code(view)
+    for comment in map(shared_text, COMMENTS):
+        if comment[:30] in code and comment not in code:
+            yield f"A fix renames the comment {comment!r}."
+    is_needed = any("deadlock on the foreign key. If" in step for step in view["steps"])
+    has_step = any("deadlock on the foreign key. If" in step for step in view["lead"]["steps"])
+    if is_needed and not has_step and code.count(shared_text("lock_parents")) != 1:
+        yield "The first screen must warn of the foreign key once."
+
+
 @pytest.mark.parametrize("prefix", ["        // ", "    # ", " * "])
 def test_a_shared_comment_is_wrapped_at_its_indentation(prefix):
     lines = expand_comments(f"{prefix}{{{{lock_parents}}}}").splitlines()
@@ -38,19 +48,6 @@ def test_only_code_on_the_first_screen_folds_a_step():
     assert step.is_folded([{"source": "// It can\n    // deadlock.", "copy": ""}])
     assert not step.is_folded([{"source": "run();", "copy": "// It can deadlock."}])
     assert not Conditional("Lock the parent.").is_folded([{"source": "run();"}])
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("recipe", catalogue().recipes)
-def test_the_foreign_key_is_on_the_first_screen_once_and_no_fix_renames_a_comment(recipe):
-    for answers, view in first_screens(recipe):
-        code, lead = shown_code(view), view["lead"]
-        for comment in map(shared_text, COMMENTS):
-            assert (comment[:30] in code) == (comment in code), answers
-        is_needed = any("deadlock on the foreign key. If" in step for step in view["steps"])
-        has_step = any("deadlock on the foreign key. If" in step for step in lead["steps"])
-        if is_needed and not has_step:
-            assert code.count(shared_text("lock_parents")) == 1, answers
 
 
 @pytest.mark.parametrize("change", pull_requests().values(), ids=pull_requests())

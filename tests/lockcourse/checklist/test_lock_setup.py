@@ -43,6 +43,7 @@ def test_the_locks_of_snippets_are_recognized():
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("cached_listings")
 def test_results_have_one_step_where_they_name_a_lock():
     step = strings()["laravel_locks"]["text"]
     for path in (path for recipe in catalogue().recipes for path in paths(recipe)):
@@ -63,6 +64,7 @@ def test_results_have_one_step_where_they_name_a_lock():
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("cached_listings")
 @pytest.mark.parametrize("framework", ["laravel", "symfony", "django"])
 def test_a_lock_that_lasts_for_minutes_says_what_can_strand_it(framework):
     minutes = re.compile(

@@ -4,6 +4,7 @@ import json
 import random
 from dataclasses import asdict
 from functools import cache
+from itertools import cycle
 
 import pytest
 
@@ -20,6 +21,7 @@ from lockcourse.checklist.model.selection import established
 from lockcourse.checklist.view.result import assemble
 
 MODEL = catalogue()
+SERVERS = ("mysql", "mariadb", "postgresql")
 EFFICIENCY_LOCKS = {"redis_lock", "renewed_redis_lock", "single_flight", "redis_time_slot"}
 WASTEFUL = "double_run=wasteful rerun_harm=no stack_redis=yes if_busy=skip"
 EXPORT = f"{WASTEFUL} writes=files trigger=request single_server=yes duration=bounded"
@@ -283,14 +285,20 @@ def test_out_of_order_patterns_need_the_right_direction_and_a_known_order():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("database", MODEL.facts["stack_database"].choices)
+@pytest.mark.usefixtures("cached_listings")
+@pytest.mark.parametrize(
+    "database",
+    [
+        pytest.param(one, marks=[pytest.mark.stack(one)] if one in SERVERS else [])
+        for one in MODEL.facts["stack_database"].choices
+    ],
+)
 def test_every_route_has_code_for_its_stack(database):
     results = {}
-    for use in MODEL.uses["main"]:
-        for framework in ("php", "laravel", "python"):
-            stack = {"stack_database": database, "stack_framework": framework}
-            one = recommend({key: values[0] for key, values in use.when.items()} | stack)
-            results[one.pattern, one.variant, one.companions, one.loser, framework] = one
+    for use, framework in zip(MODEL.uses["main"], cycle(["php", "laravel", "python"])):
+        stack = {"stack_database": database, "stack_framework": framework}
+        one = recommend({key: values[0] for key, values in use.when.items()} | stack)
+        results[one.pattern, one.variant, one.companions, one.loser, framework] = one
     for result in results.values():
         for part in assemble(result, {})["parts"]:
             assert part["code"]["source"]

@@ -5,7 +5,6 @@ import re
 import pytest
 
 from lockcourse.checklist.code.folders import code_ids
-from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.result import pattern_view, with_shared_steps
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.views import result_view
@@ -19,7 +18,7 @@ ASIDES = (
     "Never open a SQLite database from several servers",
     "Use SQLite if several must change together",
 )
-OTHER_FRAMEWORKS = ("symfony", "django", "php", "python", "other")
+FRAMEWORKS = ("laravel", "symfony", "django", "php", "python", "other")
 
 
 def is_for_another_database(bullet: str) -> bool:
@@ -28,14 +27,13 @@ def is_for_another_database(bullet: str) -> bool:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("framework", ["laravel", *OTHER_FRAMEWORKS])
-def test_no_result_for_mysql_has_a_bullet_for_another_database(framework: str) -> None:
+@pytest.mark.usefixtures("cached_listings")
+@pytest.mark.parametrize("framework", FRAMEWORKS)
+def test_no_pattern_for_mysql_has_a_bullet_for_another_database(framework: str) -> None:
     stack = {"stack_framework": framework, "stack_database": "mysql"}
-    views = [result_view(path | stack) for recipe in catalogue().recipes for path in paths(recipe)]
     parts = [with_shared_steps(pattern_view(code, stack), stack) for code in code_ids()]
-    shown = [*views, *(part for part in parts if part["database"] in ("", "mysql"))]
+    shown = [part for part in parts if part["database"] in ("", "mysql")]
     bullets = {text for one in shown for key in ("steps", "notes", "limits") for text in one[key]}
-    bullets |= {step for view in views for step in view["lead"]["steps"]}
     assert set(filter(is_for_another_database, bullets)) == set()
 
 

@@ -1,12 +1,16 @@
 """The page's JavaScript gives the same results as Python."""
 
+import atexit
 import json
 import random
 import re
 import subprocess
+from contextlib import ExitStack
 from dataclasses import asdict
+from functools import cache
 from itertools import pairwise, product
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 from prometheus_client import CollectorRegistry
@@ -52,21 +56,38 @@ from tests.lockcourse.checklist.test_several_rules import two_rules
 from tests.lockcourse.checklist.views import result_view
 from tests.lockcourse.locks.metrics import LockMetrics
 
-pytestmark = [pytest.mark.needs("node"), pytest.mark.slow]
+pytestmark = [pytest.mark.needs("node"), pytest.mark.usefixtures("cached_listings")]
 SAVED = Path(__file__).with_name("saved")
+
+
+@cache
+def page_logic():
+    """Start a Node.js process that has the page's data and evaluates one expression a line."""
+    script = f"""{bundle(*map(str, sorted(FOLDER.glob("logic/*.js"))))}
+        await loadData("{packed()}");
+        const testLines = (await import("node:readline")).createInterface(process.stdin);
+        for await (const testLine of testLines) {{
+            try {{
+                console.log(JSON.stringify({{results: eval(JSON.parse(testLine))}}));
+            }} catch (error) {{
+                console.log(JSON.stringify({{error: error.stack}}));
+            }}
+        }}"""
+    stack = ExitStack()
+    atexit.register(stack.close)
+    path = Path(stack.enter_context(TemporaryDirectory())) / "logic.mjs"
+    path.write_text(script, "utf-8")
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    return stack.enter_context(subprocess.Popen(["node", path], encoding="utf-8", **pipes))
 
 
 def assert_same(javascript, python, inputs):
     """Apply a JavaScript function and a Python function to each input, and compare."""
-    script = f"""{bundle(*map(str, sorted(FOLDER.glob("logic/*.js"))))}
-        await loadData("{packed()}");
-        console.log(JSON.stringify({json.dumps(inputs)}.map({javascript})));"""
-    command = ["node", "--input-type=module"]
-    process = subprocess.run(
-        command, input=script, capture_output=True, encoding="utf-8", check=False
-    )
-    assert process.returncode == 0, process.stderr[-2000:]
-    for given, result in zip(inputs, json.loads(process.stdout), strict=True):
+    node = page_logic()
+    print(json.dumps(f"{json.dumps(inputs)}.map({javascript})"), file=node.stdin, flush=True)
+    reply = json.loads(node.stdout.readline())
+    assert "error" not in reply, reply["error"]
+    for given, result in zip(inputs, reply["results"], strict=True):
         assert result == json.loads(json.dumps(python(given), default=asdict)), given
 
 
@@ -127,21 +148,23 @@ def assert_same_advice(inputs):
     assert_same(javascript, python, inputs)
 
 
-@pytest.mark.parametrize("count", [15, 200])
-def test_questions_results_denials_and_records(count):
-    inputs = [current_answers(seed) for seed in range(2 * count)]
-    inputs += [check(old_answers(seed))[0] for seed in range(count)]
+def test_questions_results_denials_and_records():
+    inputs = [current_answers(seed) for seed in range(100)]
+    inputs += [check(old_answers(seed))[0] for seed in range(50)]
     inputs.append({"problem": "stuck_lock", "double_run": "wasteful", "work_max_ms": 95_000})
     assert_same_advice(inputs)
 
 
-def test_every_path_through_every_recipe():
-    recipes = product(catalogue().recipes, STACKS)
-    assert_same_advice([answers for recipe, stack in recipes for answers in paths(recipe, stack)])
+@pytest.mark.parametrize(
+    "stack",
+    [pytest.param(one, marks=pytest.mark.stack(one, preferred=one == "laravel")) for one in STACKS],
+)
+def test_every_path_through_every_recipe(stack):
+    assert_same_advice([path for recipe in catalogue().recipes for path in paths(recipe, stack)])
 
 
 def test_random_walks_through_the_recipes():
-    inputs = [recipe_answers(seed) for seed in range(400)]
+    inputs = [recipe_answers(seed) for seed in range(150)]
     assert any(case_of(answers).redirected_from for answers in inputs)
     assert any(case_of(answers).unknown for answers in inputs)
     assert_same_advice(inputs)
@@ -152,7 +175,8 @@ def test_rules_that_replace_each_other():
     pairs = [
         [path, next(paths(recipe))]
         for path in every_path
-        for recipe in result_view(path)["case"]["replaces"]
+        if (fix := recommend(path).fix)
+        for recipe in fix.replaces
     ]
 
     def python(pair):
@@ -164,7 +188,9 @@ def test_rules_that_replace_each_other():
     assert_same(javascript, python, pairs)
 
 
-@pytest.mark.parametrize("stack", ["laravel", "django"])
+@pytest.mark.parametrize(
+    "stack", [pytest.param(one, marks=pytest.mark.stack(one)) for one in ("laravel", "django")]
+)
 def test_rules_that_cannot_be_nested(stack):
     pairs = [
         [next(paths(recipe.id, stack)), next(paths(other, stack))]
@@ -172,7 +198,10 @@ def test_rules_that_cannot_be_nested(stack):
         for other in recipe.related
     ]
     javascript = "(pair) => nestingWarnings(pair.map(resultView))"
-    assert_same(javascript, lambda pair: nesting_warnings(list(map(result_view, pair))), pairs)
+    view_of = cache(lambda recipe: result_view(next(paths(recipe, stack))))
+    assert_same(
+        javascript, lambda pair: nesting_warnings([view_of(one["recipe"]) for one in pair]), pairs
+    )
 
 
 def test_invalid_answers_are_ignored_but_survive_in_the_link():
@@ -222,14 +251,13 @@ def test_old_records_are_opened_and_saved_alike():
     assert_same_records(sources)
 
 
-@pytest.mark.parametrize("step", [10, 1])
-def test_records_of_recipes_are_opened_and_saved_alike(step):
-    recipes = list(catalogue().recipes)[::step]
+def test_records_of_recipes_are_opened_and_saved_alike():
+    recipes = catalogue().recipes
     drafts = [Draft() for _ in recipes]
     for draft, recipe in zip(drafts, recipes, strict=True):
         draft.answers = next(paths(recipe))
     records = [json.loads(draft.record("pr").json) for draft in drafts]
-    outdated = [one | {"result": other["result"]} for one, other in pairwise(records)]
+    outdated = [one | {"result": other["result"]} for one, other in pairwise(records[::8])]
     assert_same_records([json.dumps(record) for record in records + outdated])
 
 

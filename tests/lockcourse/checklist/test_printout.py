@@ -28,9 +28,8 @@ def decide(capsys, monkeypatch):
 @pytest.mark.parametrize(
     ("framework", "database"),
     [
-        ("laravel", "mysql"),
-        ("django", "postgresql"),
-        ("symfony", "mariadb"),
+        pytest.param(*stack, marks=pytest.mark.stack(*stack, preferred="laravel" in stack))
+        for stack in [("laravel", "mysql"), ("django", "postgresql"), ("symfony", "mariadb")]
     ],
 )
 def test_every_mode_of_every_pattern_has_its_complete_code(decide, framework, database):

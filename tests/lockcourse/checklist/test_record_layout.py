@@ -9,7 +9,6 @@ from lockcourse.checklist import Decision, decide, record
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.shared_texts import shared_text
 from lockcourse.checklist.view.document import CLOSING_FIELDS, COMMENT
-from lockcourse.checklist.view.lead import complete_blocks, listings, step_groups
 from lockcourse.checklist.view.markdown import first_screen, plan
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import complete_code_text
@@ -58,31 +57,6 @@ def test_warnings_and_the_teams_own_words_are_not_folded(form: str) -> None:
     for words in ("**Warning:** A retry", "**Chosen instead:**", *own.values()):
         assert words in shown
     assert "\n\n[Checklist answers](" in rest.split("</details>")[1]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("recipe", catalogue().recipes)
-def test_only_the_steps_and_the_code_are_folded(recipe: str) -> None:
-    for answers in paths(recipe):
-        decision = decide(answers)
-        view, lead = decision.view, decision.view["lead"]
-        assert view["case"]["invariant"]  # The record recognises a recipe's fix by it.
-        steps = [*lead["outline"], *(step for group in step_groups(lead) for step in group)]
-        code = [block["source"].rstrip() for block in lead["code"]]
-        complete = [one["source"] for part in listings(view) for one in complete_blocks(part)]
-        visible = [lead["cause"], lead["summary"], lead["lock"]["why"], lead["lock"]["existing"]]
-        visible += [one["text"] for one in (*view["assumptions"], *lead["companions"])]
-        visible += [*view["warnings"], *view["limits"], lead["watch"]]
-        visible += [part["test"] for part in listings(view)[:1]]
-        for form, more in ("pr", []), ("adr", complete):
-            text = rendered(decision, form).removesuffix(f"\n{MANUAL}\n")
-            shown, _, how = text.partition(FOLD if code else "## How to apply it\n")
-            assert text.count("<details>") == text.endswith("\n\n</details>\n") == bool(code)
-            assert "**Test:** " in section(shown, "Consequences")
-            assert "```" not in shown and all(one in shown for one in visible)
-            assert all(one in how.split("```")[0] for one in (*steps, lead["caption"]))
-            assert all(one in how for one in (*code, *more))
-            assert not re.search(r"^## .*\n(\n## |\n<details>|\Z)", shown, re.M)  # empty section
 
 
 def test_a_frameworks_feature_is_saved_with_its_condition_beside_the_listing() -> None:

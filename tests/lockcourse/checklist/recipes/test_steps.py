@@ -1,6 +1,7 @@
 """A step that tells the reader to run our code names a function that a scenario runs."""
 
 import re
+from functools import cache
 
 import pytest
 
@@ -30,12 +31,17 @@ def steps_with_code():
                 yield pytest.param([fix.code, *fix.companions], steps, id=f"{recipe.id}-{index}")
 
 
-def functions_named(text, pattern):
-    """The functions of the pattern's listing that the text names."""
+@cache
+def functions(pattern):
     settings = load_text(pattern)
     database = settings.databases[0] if settings.databases else ""
     source = "".join(render(pattern, "python", database, one).source for one in settings.variants)
-    return set(re.findall(r"`(\w+)\(", text)) & set(re.findall(r"^def (\w+)", source, re.M))
+    return set(re.findall(r"^def (\w+)", source, re.M))
+
+
+def functions_named(text, pattern):
+    """The functions of the pattern's listing that the text names."""
+    return set(re.findall(r"`(\w+)\(", text)) & functions(pattern)
 
 
 @pytest.mark.slow

@@ -1,6 +1,7 @@
 """Every result says what to watch in production, in terms of the code that it shows."""
 
 import re
+from collections.abc import Iterator
 from itertools import product
 
 import pytest
@@ -9,7 +10,7 @@ from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import SOURCE_FIELDS
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.decision import Decision
-from lockcourse.checklist.model import catalogue, recommend
+from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.model.schema import Answers, Fix
 from lockcourse.checklist.records import record
 from lockcourse.checklist.view.lead import View, listings
@@ -78,33 +79,20 @@ def shown_code(view: View) -> str:
     return "\n".join([*blocks, *map(listing_code, listings(view)), *added])
 
 
-def distinct_paths(recipe: str) -> list[Answers]:
-    """One path for each fix, with each of its companions and each action of the losing worker."""
-    distinct = {}
-    for path in (*paths(recipe, "no-redis"), *paths(recipe)):
-        result = recommend(path)
-        distinct[id(result.fix), result.loser, *result.companions] = path
-    return list(distinct.values())
+def watch_faults(view: View, stack: Answers) -> Iterator[str]:
+    """test_every_result.py applies this to each result."""
+    lead, named_stack = view["lead"], NAMED_STACKS.get(view["case"]["recipe"], {})
+    if not re.search("[Aa]lert", lead["watch"]):
+        yield "There is nothing to alert on."
+    for name in unknown_names(lead["watch"], shown_code(view), stack | named_stack):
+        yield f"The code has no `{name}` to watch."
+    for text in [*view["steps"], *view["notes"], *(one["text"] for one in lead["companions"])]:
+        if re.search("[Aa]lert (on|if|when) ", text):
+            yield f"This belongs in `watch`: {text}"
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("recipe", catalogue().recipes)
-def test_every_result_of_a_recipe_names_only_what_its_code_has(recipe: str) -> None:
-    faults = set()
-    for path, stack in product(distinct_paths(recipe), STACKS):
-        view = result_view(path | stack)
-        if not view["case"]["invariant"]:  # The stack rules out the recipe's fixes.
-            continue
-        lead = view["lead"]
-        assert re.search("[Aa]lert", lead["watch"]), path | stack
-        names = unknown_names(lead["watch"], shown_code(view), stack | NAMED_STACKS.get(recipe, {}))
-        others = [*view["steps"], *view["notes"], *(one["text"] for one in lead["companions"])]
-        names += [text for text in others if re.search("[Aa]lert (on|if|when) ", text)]
-        faults |= {(lead["title"], stack["stack_framework"], name) for name in names}
-    assert not faults
-
-
-@pytest.mark.slow
+@pytest.mark.usefixtures("cached_listings")
 @pytest.mark.parametrize("pattern", code_ids())
 def test_every_listing_names_only_what_its_code_has(pattern: str) -> None:
     text, faults = load_text(pattern), set()

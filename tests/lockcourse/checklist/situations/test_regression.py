@@ -73,16 +73,22 @@ def migrated(situation):
     return distinct
 
 
+@cache
+def _ask(step, answers):
+    """Many interviews start alike, and most are the same for each kind of user."""
+    return step(dict(answers))
+
+
 def interview(facts):
     model = catalogue()
     family = next(key for key, listed in model.families.items() if facts["problem"] in listed)
     facts = facts | {"family": family}
     answers, screens = {}, []
     while True:
-        while screen := next_questions(answers):
+        while screen := _ask(next_questions, tuple(answers.items())):
             screens.append(screen)
             answers |= {fact.id: facts.get(fact.id, UNKNOWN) for fact in screen}
-        result = recommend(answers)
+        result = _ask(recommend, tuple(answers.items()))
         denied = {
             one.fact: "no"
             for one in result.preconditions
