@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_one_language
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
 
@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.parametrize("follows_step", [True, F
 each_stack = pytest.mark.parametrize(
     "language, database",
     [
-        pytest.param(*stack, marks=in_each_language(*stack))
+        pytest.param(*stack, marks=in_one_language(*stack))
         for stack in [("python", "sqlite"), ("python", "postgresql"), ("php", "mysql")]
     ],
 )

@@ -12,9 +12,10 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each
+from tests.lockcourse.checklist.recipes.stacks import on_one_of
 from tests.lockcourse.checklist.recipes.test_checkouts import view_of
 
-on_every_listing = on(LANGUAGES, ["mysql", "postgresql"])
+SERVERS = ("mysql", "postgresql")
 #: Seconds between runs of the scheduler, which cover every resend and end after 2 hours.
 WAITS = [301, 600, 1500, 4200, 900]
 
@@ -47,7 +48,7 @@ class Provider:
         return "paid"
 
 
-@on_every_listing
+@on_one_of(LANGUAGES, SERVERS)
 @pytest.mark.parametrize("kind", ["key", "lookup"])
 def test_a_cancelled_renewal_is_neither_charged_nor_forgotten(framework, database, kind):
     view = view_of("renewal_billed_twice", framework, database, duplicate="charge", provider=kind)
@@ -98,7 +99,7 @@ def test_a_cancelled_renewal_is_neither_charged_nor_forgotten(framework, databas
     follow(view, framework, database, steps)
 
 
-@on_every_listing
+@on_one_of(LANGUAGES, SERVERS)
 def test_only_a_delivery_that_was_never_sent_can_be_cancelled(framework, database):
     choices = {"duplicate": "charge", "provider": "neither"}
     view = view_of("renewal_billed_twice", framework, database, **choices)
@@ -140,7 +141,7 @@ SKIP_CANCELLED = {
 }
 
 
-@on_every_listing
+@on(LANGUAGES, SERVERS)
 def test_a_cancelled_reminder_is_not_retried(framework, database):
     view = view_of("email_sent_twice", framework, database, doubt="repeat", sender="several")
     assert says(view, "deleted or cancelled")
@@ -226,7 +227,7 @@ class Shop:
         return [(order, status) for order, _, status in unresolved]
 
 
-@on_every_listing
+@on_one_of(LANGUAGES, SERVERS)
 @pytest.mark.parametrize("identity", ["yes", "no"])
 def test_a_checkout_survives_an_outage_and_takes_a_correction(framework, database, identity):
     choices = {"identity": identity, "effects": "charge_with_key"}
@@ -274,7 +275,6 @@ same(true, thrown($unknown->order->delete(...)) instanceof Illuminate\Database\Q
 """
 
 
-@pytest.mark.slow
 @on_each()
 def test_the_pull_request_keeps_a_cancelled_payment_for_a_person(tmp_path, database):
     view = view_of("charged_twice", "laravel", provider="key", identity="yes")

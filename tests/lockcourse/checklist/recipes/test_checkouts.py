@@ -5,10 +5,10 @@ import pytest
 from lockcourse.checklist.code.folders import languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.model import catalogue, next_questions
-from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
+from tests.lockcourse.checklist.recipes.stacks import on_one_of
 from tests.lockcourse.checklist.test_comments import prose
 from tests.lockcourse.checklist.views import result_view
 
@@ -59,7 +59,7 @@ def order_for_token(worker):
     return worker.call("submit_once", worker.db, 7, "t" * 32, "{}", lambda: insert_order(worker))
 
 
-@on(languages("idempotency_key"), ["mysql", "postgresql"])
+@on_one_of(languages("idempotency_key"), ("mysql", "postgresql"))
 @pytest.mark.parametrize("identity", ["yes", "no"])
 def test_a_checkout_charges_once_although_the_provider_forgets_its_key(
     framework, database, identity

@@ -61,7 +61,7 @@ class TestRateLimiter:
         params=[
             pytest.param("redis", marks=pytest.mark.needs("redis-server")),
             *(
-                pytest.param(name, marks=pytest.mark.needs(name))
+                pytest.param(name, marks=[pytest.mark.needs(name), pytest.mark.stack(name)])
                 for name in ("mysql", "mariadb", "postgresql")
             ),
         ]

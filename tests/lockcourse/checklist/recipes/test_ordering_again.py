@@ -14,6 +14,7 @@ from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
 from tests.lockcourse.checklist.patterns.harness.worker import Worker
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each
+from tests.lockcourse.checklist.recipes.stacks import on_one_of
 from tests.lockcourse.checklist.recipes.test_checkouts import shown_code, view_of
 from tests.lockcourse.checklist.test_comments import prose
 
@@ -185,7 +186,7 @@ def test_the_listing_says_what_to_do_with_a_refused_or_cancelled_order(framework
 
 
 @pytest.mark.slow
-@on_every_stack
+@on_one_of()
 def test_two_new_orders_are_refused_while_the_scheduler_charges_the_first(
     framework: str, database: str
 ) -> None:
@@ -210,7 +211,6 @@ def test_two_new_orders_are_refused_while_the_scheduler_charges_the_first(
         sweep(lab, work, ["switch", "alternate"], False)
 
 
-@pytest.mark.slow
 @on_each()
 def test_the_pull_request_refuses_only_a_repeat_of_an_unseen_order(
     tmp_path: Path, database: str

@@ -200,7 +200,7 @@ def test_laravel_keeps_the_greater_value(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     "app",
-    [pytest.param(one, marks=pytest.mark.needs(one)) for one in SERVERS],
+    [pytest.param(one, marks=[pytest.mark.needs(one), pytest.mark.stack(one)]) for one in SERVERS],
     indirect=True,
 )
 class TestDjango:

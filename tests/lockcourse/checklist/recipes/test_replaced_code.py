@@ -10,6 +10,7 @@ from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule, sweep
+from tests.lockcourse.checklist.recipes.stacks import on_one_of
 from tests.lockcourse.checklist.recipes.test_checkouts import view_of
 
 pytestmark = pytest.mark.slow
@@ -91,7 +92,7 @@ def test_the_first_screen_says_how_to_reload_a_stale_model(framework, database, 
         assert lab.results["A"] == values
 
 
-@on(LANGUAGES)
+@on_one_of()
 def test_each_request_gets_its_own_total(framework, database):
     view = view_of("counter_loses_increments", framework, database, rule="none", storage="column")
     is_returned = "returns" in step_with("the new total", view)

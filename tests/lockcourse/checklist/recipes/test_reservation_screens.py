@@ -9,7 +9,7 @@ import pytest
 from lockcourse.checklist.code.renaming import identifiers
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_one_language
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
@@ -34,11 +34,7 @@ def screen(recipe: str, framework: str = "laravel") -> Any:
 
 def on_each_framework(*recipes: str) -> pytest.MarkDecorator:
     stacks = [
-        pytest.param(
-            recipe,
-            framework,
-            marks=requirements(framework, "mysql"),
-        )
+        pytest.param(recipe, framework, marks=in_one_language(framework, "mysql"))
         for recipe in recipes
         for framework in FRAMEWORKS
     ]

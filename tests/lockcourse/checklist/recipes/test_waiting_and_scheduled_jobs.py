@@ -11,9 +11,9 @@ from fakeredis import FakeRedis
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
+from tests.lockcourse.checklist.recipes.stacks import on_one_of
 
 
 def steps(pattern: str, framework: str) -> str:
@@ -41,8 +41,8 @@ def test_a_daily_task_must_be_scheduled_in_utc(zone: str, runs_again: bool) -> N
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("language, database", stack_parameters("per_key_queue"))
-def test_jobs_enqueued_after_the_update_follow_its_order(language: str, database: str) -> None:
+@on_one_of()
+def test_jobs_enqueued_after_the_update_follow_its_order(framework: str, database: str) -> None:
     def setup(lab: Any) -> None:  # This row stands for an order and its version.
         lab.sql("INSERT INTO job_queues (queue_key) VALUES ('order')")
 
@@ -60,5 +60,5 @@ def test_jobs_enqueued_after_the_update_follow_its_order(language: str, database
         return "Every change has its job, in order."
 
     case = Case("changes", change, check, setup, symmetric=True)
-    with Lab("per_key_queue", case, language, database) as lab:
+    with Lab("per_key_queue", case, framework, database) as lab:
         lab.check_schedules(thorough=False)

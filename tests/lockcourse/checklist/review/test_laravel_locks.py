@@ -29,8 +29,7 @@ CAUSES = {
 def parameters() -> Iterator[object]:
     for name in CASES:
         database = "mysql" if re.search("DB::|^Order::", CAUSES[name].code) else None
-        needs = pytest.mark.needs("current-php", "redis-server", *filter(None, [database]))
-        marks = [needs]
+        marks = [pytest.mark.needs("current-php", "redis-server", *filter(None, [database]))]
         if name == "add.connection":
             marks.append(pytest.mark.upstream_bug)
         yield pytest.param(name, database, id=name, marks=marks)

@@ -10,8 +10,8 @@ import pytest
 
 from locklab import explore
 from locklab.stores import mysql
-from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
+from tests.lockcourse.checklist.pull_requests.application import on_each
 from tests.lockcourse.checklist.views import result_view
 from tests.php_stacks import current_php
 
@@ -52,13 +52,7 @@ ON_POSTGRESQL = ON_MYSQL | {
 }
 
 
-@pytest.mark.parametrize(
-    "database",
-    [
-        pytest.param(one, marks=in_each_language("laravel", one))
-        for one in ("mysql", "mariadb", "postgresql")
-    ],
-)
+@on_each(differs_on=["postgresql"])
 def test_each_mistake_and_remedy_does_what_the_results_say(database: str, tmp_path: Path) -> None:
     with closing(open_database(database, tmp_path)) as db:
         db.load(SCHEMA)
