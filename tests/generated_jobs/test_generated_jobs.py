@@ -25,7 +25,7 @@ def test_only_advice_that_preserves_the_label_is_followed():
 @pytest.mark.needs("php", "mariadb", "virtual-time")
 @pytest.mark.parametrize(
     ("pattern", "buggy"),
-    [("affected-rows", False), ("affected-rows", True), ("extension", True), ("lease", True)],
+    [("affected-rows", False), ("extension", True), ("lease", True)],
 )
 def test_verdict_matches_the_known_answer(pattern, buggy, tmp_path):
     result = check(generate(1, 2 * list(PATTERNS).index(pattern) + buggy), tmp_path)

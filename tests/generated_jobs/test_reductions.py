@@ -4,7 +4,7 @@ import pytest
 
 from tests.generated_jobs.reductions import QUESTIONS, generate, search
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs("php", "mariadb", "virtual-time")]
+pytestmark = pytest.mark.needs("php", "mariadb", "virtual-time")
 
 
 def lost_outcomes(question, folder):

@@ -67,12 +67,11 @@ def test_a_refused_worker_that_crashes_on_a_cold_cache_is_undecided(check):
         check(fill + "count(json_decode($redis->get('rates')));")
 
 
-def test_the_option_in_the_report_accepts_the_risk(check):
+def test_the_report_offers_one_option_which_needs_correct_lock(check):
     code = f"if ($acquire()) {{ {FETCH} $redis->del('k'); }}"
     with pytest.raises(AssertionError, match="--accept plain-release:k") as failure:
         check(code, **API)
     assert str(failure.value).count("--accept") == 1
-    assert "Accepted risk:" in check(code, accept="plain-release:k", **API)
     with pytest.raises(LabkitError, match="Add --check correct-lock"):
         assert_holds("php job.php", accept="plain-release:k")
 

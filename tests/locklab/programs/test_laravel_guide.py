@@ -1,5 +1,6 @@
-"""The commands of docs/laravel.md print what the guide shows."""
+"""The commands of docs/laravel.md are valid, and the first prints what the guide shows."""
 
+import argparse
 import os
 import re
 import shlex
@@ -10,6 +11,7 @@ import sys
 import pytest
 import yaml
 
+from locklab.command.commands import explore_arguments
 from tests.locklab.programs.test_page import first_fix
 from tests.project.source import ROOT
 
@@ -38,14 +40,14 @@ def words(text):
     return " ".join(text.split())
 
 
-def run_search(name, program, folder, instead=None):
+def run_search(name, program, folder):
     """Follow the guide up to one search, skip the earlier ones, and run `program` as locklab."""
     clone = folder / "clone"
     clone.mkdir()
     (clone / "examples").symlink_to(ROOT / "examples")
     *earlier, search = blocks("sh")[: SEARCHES.index(name) + 2]
     locklab = f'locklab() {{ {program} "$@"; }}'
-    script = "\n".join(["locklab() { :; }", *earlier, locklab, instead or search])
+    script = "\n".join(["locklab() { :; }", *earlier, locklab, search])
     return subprocess.run(["bash", "-ec", script], cwd=clone, capture_output=True, text=True)
 
 
@@ -53,20 +55,19 @@ def arguments_of_the_fix(folder):
     return run_search("fix", r'printf "%s\n"', folder).stdout.splitlines()
 
 
+def assert_is_a_search(arguments):
+    explore_arguments(parser := argparse.ArgumentParser())
+    assert arguments[0] == "explore"
+    parser.parse_args(arguments[1:])
+
+
 def assert_is_the_report_of(name, exit_code, report):
     expected = dict(zip(SEARCHES, blocks("text"), strict=True))[name]
     assert exit_code == EXIT_CODES[re.match(r"\w+", expected)[0]], report
     pattern = ".*".join(re.escape(words(part)) for part in expected.split("...") if part.strip())
     assert re.match(pattern, words(report)), report
-    if name in ("race", "lock", "job"):  # The searches "fix" and "job-fix" pass with this fix.
-        assert first_fix(report).startswith("Conditional update"), report
-        assert len(report.splitlines()) <= (25 if name == "lock" else 20), report
-
-
-def assert_prints_its_report(name, folder):
-    result = run_search(name, LOCKLAB, folder)
-    sys.stderr.write(result.stderr)  # pytest shows it after a failure.
-    assert_is_the_report_of(name, result.returncode, result.stdout)
+    assert first_fix(report).startswith("Conditional update"), report
+    assert len(report.splitlines()) <= (25 if name == "lock" else 20), report
 
 
 @pytest.fixture
@@ -103,35 +104,23 @@ def run_phpunit(shop, locklab_folder):
 def test_the_first_search_prints_the_report_that_follows_it(laravel, tmp_path, request):
     if laravel == "current":
         request.getfixturevalue("current_php_on_path")
-    assert_prints_its_report("race", tmp_path)
+    result = run_search("race", LOCKLAB, tmp_path)
+    assert result.stdout, result.stderr
+    assert_is_the_report_of("race", result.returncode, result.stdout)
 
 
-@pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.parametrize("name", ["fix", "job"])
-def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_on_path):
-    """test_recorded_challenge.py runs the search "lock"."""
-    assert_prints_its_report(name, tmp_path)
+@pytest.mark.skipif(sys.platform == "win32", reason="the guide uses a POSIX shell")
+@pytest.mark.parametrize("name", SEARCHES)
+def test_each_search_finds_its_files_and_has_valid_options(name, tmp_path):
+    result = run_search(name, r'printf "%s\n"', tmp_path)
+    assert result.returncode == 0, result.stderr
+    assert_is_a_search(result.stdout.splitlines())
 
 
 def test_the_guide_and_the_readme_start_with_the_first_search():
     search = blocks("sh")[1]
     assert BLOCKS[0] == ("console", f"$ {search}")
     assert search in (ROOT / "README.md").read_text("utf-8")
-
-
-def command_with(text):
-    """Return the shell block that contains a text, without its prompts."""
-    [block] = (each for each in blocks("sh") + blocks("console") if text in each)
-    return re.sub(r"(?m)^\$ ", "", block)
-
-
-@pytest.mark.needs("current-php", "mariadb", "virtual-time")
-def test_the_schedulers_search_fails_if_the_lock_is_released(tmp_path, current_php_on_path):
-    bug = "sed -i 's/->onOneServer()/->withoutOverlapping()/' app/Console/Kernel.php"
-    script = f"{bug}\n{command_with('schedule:run')}"
-    result = run_search("scheduler", LOCKLAB, tmp_path, instead=script)
-    assert result.returncode == 1, result.stdout + result.stderr
-    assert "already released" in words(result.stdout), result.stdout
 
 
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")

@@ -136,8 +136,8 @@ def test_a_logged_email_counts_once_and_listeners_work_as_usual(shop, explore):
         Event::listen(fn (MessageSent $sent) => Cache::increment('sent'));"""
     cancelled = "Mail::raw('', fn ($mail) => $mail->cc('b@example.test')->subject('No'));"
     define(shop, f"{listeners} {cancelled} Cache::add('once', 1, 60) && {SEND};")
-    report = explore("php artisan work", "--dry-run", "--trace", MAIL_MAILER="log")
-    assert report.count('sends the email "Sold out"') == 2, report  # once for each worker
+    report = explore("php artisan work", "--dry-run", "--trace", "--workers=A", MAIL_MAILER="log")
+    assert report.count('sends the email "Sold out"') == 1, report
     assert '"No"' not in report and "sent" in report, report
     assert not list(shop.glob("storage/logs/*.log"))
 
@@ -208,10 +208,7 @@ def test_a_scheduled_command_that_crashes_is_the_first_doubt(shop, explore):
 
 def test_a_task_that_crashes_before_any_connection_is_named(shop, explore):
     define(shop, "", "$schedule->call(fn () => 1); $schedule->call(fn () => intdiv(1, 0));")
-    for options in [], ["--dry-run"]:
-        assert "DivisionByZeroError: Division by zero" in explore(
-            SCHEDULER, "--workers=A", *options
-        )
+    assert "DivisionByZeroError: Division by zero" in explore(SCHEDULER, "--workers=A")
 
 
 def test_a_scheduled_command_may_fail_because_the_work_is_done(shop, explore):

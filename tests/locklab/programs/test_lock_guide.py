@@ -29,7 +29,7 @@ def test_the_guide_can_be_followed_from_the_top(typed):  # noqa: F811
     advice = typed(decide)[0].out
     Path("lock.php").write_text(advice[advice.index("<?php") :])
     Path("report.php").write_text(script[: script.index("if (")] + locked)
-    output, code = typed(check)
+    output, code = typed([*check, "--pauses=0"])
     assert starts_as_shown(output.out, passed) and code == 0, output.out
     assert typed([*accept, "--dry-run"])[0].out.startswith("DRY RUN: no obstacle found.")
 
@@ -38,5 +38,5 @@ def test_a_wrong_total_fails_if_output_is_compared(typed):  # noqa: F811
     Path("move.php").write_text(CONNECT + "$r->decrBy('a', 10); $r->incrBy('b', 10);")
     Path("total.php").write_text(CONNECT + "echo 'total ', array_sum($r->mGet(['a', 'b']));")
     command = ["explore", "A=php move.php", "B=php total.php", "--set=a=100"]
-    output, code = typed([*command, "--output=compare"])
+    output, code = typed([*command, "--output=compare", "--pauses=0"])
     assert code == 1 and output.out.splitlines(True)[0] in blocks("excuses.md", "text"), output.out

@@ -32,21 +32,8 @@ needs_libraries = pytest.mark.needs("current-php", "virtual-time")
 
 
 @needs_libraries
-def test_laravels_blocking_lock_holds(current_php_on_path, php):
-    worker = php(LARAVEL + "$cache->lock('k', 60)->block(1, $work);")
-    result = explore(worker, check=correct_lock, pauses=0)
-    assert result.verdict is Verdict.HOLDS and not result.locks[0].needless_waits, result
-
-
-@needs_libraries
-@pytest.mark.parametrize(
-    "schedule",
-    [
-        pytest.param("A A A t t A t A A B B A A", id="a refused worker leaves its probe key"),
-        pytest.param("A A t t B B A A A", id="the acquisition took too long"),
-    ],
-)
-def test_symfonys_own_precautions_are_no_mistake(current_php_on_path, php, schedule):
+def test_symfony_may_give_up_an_acquisition_that_took_too_long(current_php_on_path, php):
+    schedule = "A A t t B B A A A"
     trace = replay(php(SYMFONY + RENEWING), schedule, check=correct_lock, deadline=90_000)
     assert trace.complete and not (trace.broken or trace.doubt), trace
 

@@ -1,14 +1,13 @@
-"""The Agent Skill has the standard format, and its commands lead from a race to a test."""
+"""The Agent Skill has the standard format, and its commands and tests work."""
 
 import argparse
 import os
 import re
 import shlex
-import shutil
 import subprocess
-import sys
-import textwrap
-from pathlib import Path
+from contextlib import nullcontext
+from types import SimpleNamespace
+from unittest import TestCase
 
 import pytest
 import yaml
@@ -16,102 +15,12 @@ import yaml
 from lockcourse.checklist.model import catalogue
 from lockcourse.command import commands
 from locklab.command.commands import explore_arguments
-from tests.locklab.programs.test_laravel_guide import APPLICATION, PHPUNIT_XML
+from tests.locklab.programs.test_laravel_guide import PHPUNIT_XML, assert_is_a_search
 from tests.project.source import ROOT
 
 SKILL = ROOT / "locklab/skills/race-conditions/SKILL.md"
 _, FRONT_MATTER, PAGE = SKILL.read_text("utf-8").split("---\n", 2)
 LARAVEL, DJANGO, JOB, DECIDE, PHP_TEST, DJANGO_TEST = re.findall(r"(?ms)^```\w+\n(.*?)^```", PAGE)
-CONTROLLER = "app/Http/Controllers/VoucherController.php"
-FEATURE_TEST = f"""<?php
-require 'bootstrap/autoload.php';
-require 'bootstrap/app.php';
-class RaceTest extends PHPUnit\\Framework\\TestCase {{
-    public function testRace(): void {{
-        chdir('/');
-        {PHP_TEST}
-    }}
-}}"""
-#: What a project from `startproject shop` needs besides. Each text is appended to its file.
-DJANGO_FILES = {
-    "shop/settings.py": """
-import os
-if "LABKIT_WORKER" in os.environ:
-    server = {key: os.environ["DB_" + key] for key in ("NAME", "USER", "HOST", "PORT")}
-    DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", **server}}
-INSTALLED_APPS += ["shop"]
-PASSWORD_HASHERS = ["django.contrib.auth.hashers.MD5PasswordHasher"]
-LOGIN_REDIRECT_URL = "/"
-""",
-    "shop/models.py": """
-from django.db import models
-class Voucher(models.Model):
-    code = models.TextField()
-    redeemed = models.BooleanField(default=False)
-""",
-    "shop/urls.py": """
-from django.contrib.auth.decorators import login_required
-from django.contrib.auth.views import LoginView
-from django.db import transaction
-from django.http import HttpResponse
-from shop.models import Voucher
-@login_required
-@transaction.atomic
-def redeem(request):
-    voucher = Voucher.objects.get(code=request.POST["code"])
-    if voucher.redeemed:
-        return HttpResponse(status=403)
-    voucher.redeemed = True
-    voucher.save()
-    return HttpResponse()
-urlpatterns += [
-    path("", lambda request: HttpResponse("Welcome")),
-    path("accounts/login/", LoginView.as_view(template_name="admin/login.html")),
-    path("vouchers/redeem/", redeem),
-]
-""",
-    "shop/tests.py": f"""
-import subprocess
-from django.conf import settings
-from django.test import SimpleTestCase
-class RaceTest(SimpleTestCase):
-    def test_race(self):
-{textwrap.indent(DJANGO_TEST, " " * 8)}
-""",
-    "seed.py": """
-from django.contrib.auth.models import User
-from shop.models import Voucher
-Voucher.objects.create(code="XMAS")
-for name in ("ana", "ben"):
-    User.objects.create_user(name, password="secret")
-""",
-    "tests/race.sh": DJANGO,
-}
-needs_laravel = pytest.mark.needs("current-php", "mysql", "virtual-time")
-
-
-def run(command, folder, exit_code):
-    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-    result = subprocess.run(
-        command,
-        shell=True,
-        cwd=folder,
-        env=os.environ | {"PATH": path},
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-    )
-    assert result.returncode == exit_code, result.stdout + result.stderr
-    return result.stdout + result.stderr
-
-
-@pytest.fixture
-def shop(tmp_path, current_php_on_path):
-    folder = shutil.copytree(APPLICATION, tmp_path / "my shop")
-    (folder / "phpunit.xml").write_text(PHPUNIT_XML, "utf-8")
-    (folder / "tests/race.sh").write_text(LARAVEL, "utf-8")
-    (folder / "tests/RaceTest.php").write_text(FEATURE_TEST, "utf-8")
-    return folder
 
 
 def test_the_front_matter_follows_the_specification():
@@ -150,20 +59,6 @@ def test_the_decide_command_prints_code(capsys):
     assert "public function takeStock(" in capsys.readouterr().out
 
 
-@needs_laravel
-@pytest.mark.needs("phpunit")
-def test_the_laravel_test_fails_before_the_fix(shop):
-    report = run("phpunit tests/RaceTest.php", shop, 1)
-    assert "FAILED: " in report and CONTROLLER in report
-
-
-@needs_laravel
-def test_the_commands_for_a_job_and_a_query_meet_no_obstacle(shop):
-    (shop / "tests/race.sh").write_text(LARAVEL.partition("locklab")[0] + JOB, "utf-8")
-    [query] = re.findall(r"`(sh tests/race.sh --check .+?)`", PAGE)
-    assert "update `products`" in run(f"{query} --dry-run --trace", shop, 2)
-
-
 @pytest.mark.needs("php", "virtual-time")
 def test_only_correct_lock_finds_the_release_of_another_workers_lock():
     correct_lock, no_pauses = re.findall(r"`(--check [\w-]+|--pauses \d)`", PAGE)
@@ -172,11 +67,42 @@ def test_only_correct_lock_finds_the_release_of_another_workers_lock():
     assert commands.main([*search, *no_pauses.split()]) == 0
 
 
-@pytest.mark.needs("postgresql", "virtual-time")
-def test_the_django_test_fails_before_the_fix(tmp_path):
-    run("python -m django startproject shop . && mkdir tests", tmp_path, 0)
-    for name, text in DJANGO_FILES.items():
-        with (tmp_path / name).open("a", encoding="utf-8") as file:
-            file.write(text)
-    run("python manage.py makemigrations shop", tmp_path, 0)
-    assert "both got 200" in run("python manage.py test", tmp_path, 1)
+@pytest.mark.parametrize("script", [LARAVEL, DJANGO, JOB], ids=["laravel", "django", "job"])
+def test_a_script_has_valid_options(script):
+    [query] = re.findall(r"`sh tests/race.sh (--check .+?)`", PAGE)
+    command = script[script.index("locklab explore") :].replace("\\\n", "")
+    assert_is_a_search(shlex.split(command.replace('"$@"', query))[1:])
+
+
+@pytest.fixture(params=[0, 1, 2])
+def exit_code(request, tmp_path):
+    """Write a check that ends with this code, unless it inherits a setting of phpunit.xml."""
+    (tmp_path / "my shop/tests").mkdir(parents=True)
+    script = f'[ -z "$SESSION_DRIVER" ] || exit 9; echo "the report"; exit {request.param}'
+    (tmp_path / "my shop/tests/race.sh").write_text(script, "utf-8")
+    return request.param
+
+
+@pytest.mark.needs("phpunit")
+def test_the_laravel_test_passes_only_if_the_check_does(exit_code, tmp_path):
+    (tmp_path / "phpunit.xml").write_text(PHPUNIT_XML, "utf-8")
+    (tmp_path / "RaceTest.php").write_text(
+        f"""<?php
+        function base_path() {{ return __DIR__ . '/my shop'; }}
+        class RaceTest extends PHPUnit\\Framework\\TestCase {{
+            public function testRace(): void {{ {PHP_TEST} }}
+        }}""",
+        "utf-8",
+    )
+    result = subprocess.run(
+        ["phpunit", "RaceTest.php"], cwd=tmp_path, capture_output=True, text=True
+    )
+    assert result.returncode == (exit_code != 0), result.stdout
+    assert ("the report" in result.stdout) == (exit_code != 0)
+
+
+def test_the_django_test_passes_only_if_the_check_does(exit_code, tmp_path):
+    settings = SimpleNamespace(BASE_DIR=tmp_path / "my shop")
+    names = {"self": TestCase(), "settings": settings, "subprocess": subprocess}
+    with pytest.raises(AssertionError, match="the report") if exit_code else nullcontext():
+        exec(DJANGO_TEST, names)

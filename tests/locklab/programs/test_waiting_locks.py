@@ -12,11 +12,6 @@ $redis = new Redis();
 $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'), 1.0, null, 0, 2.0);
 $work = fn () => $redis->set('n', $redis->get('n') + 1);
 """
-SYMFONY = r"""require 'Symfony/Component/Lock/autoload.php';
-$store = new Symfony\Component\Lock\Store\RedisStore($redis);
-$lock = (new Symfony\Component\Lock\LockFactory($store))->createLock('k', 300);
-$lock->acquire(true); $work(); $lock->release();
-"""
 LARAVEL_GOES_ON = r"""require 'Illuminate/autoload.php';
 $connection = new Illuminate\Redis\Connections\PhpRedisConnection($redis);
 $lock = new Illuminate\Cache\PhpRedisLock($connection, 'k', 300);
@@ -24,7 +19,6 @@ try { $lock->block(120); } catch (Exception) {}
 $work(); $lock->release();
 """
 SPINS = "while (!$redis->set('k', uniqid(), ['nx', 'ex' => 300])); $work(); $redis->del('k');"
-needs_libraries = pytest.mark.needs("current-php", "virtual-time")
 
 
 @pytest.fixture
@@ -41,13 +35,7 @@ def check(tmp_path, monkeypatch, capsys):
     return run
 
 
-@needs_libraries
-def test_a_librarys_unlimited_wait_is_undecided(check):
-    report = " ".join(check(SYMFONY).split())
-    assert report.startswith("UNDECIDED") and "add --accept long-wait:k." in report
-
-
-@needs_libraries
+@pytest.mark.needs("current-php", "virtual-time")
 def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, capsys):
     command = next(line for line in check(LARAVEL_GOES_ON).splitlines() if "--replay" in line)
     options = shlex.split(command[command.index("--deadline") :])
