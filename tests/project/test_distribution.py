@@ -13,12 +13,12 @@ import pytest
 
 from lockcourse.exercises.former import former_exercises
 from tests.lockcourse.workbook.test_copies import links
+from tests.project.bytecode import SITE_PACKAGES, reuse_our_bytecode, site_packages
 from tests.project.source import (
     PACKAGES,
     PAGE_DATA,
     ROOT,
     copy_page_data,
-    copy_project,
     project_files,
 )
 from tests.project.test_images import empty_environment, uv
@@ -125,6 +125,7 @@ class Installed:
         self.folder = folder / "work"
         self.folder.mkdir()
         self.install(what)
+        reuse_our_bytecode(folder / "venv", site_packages(folder / "venv"))
 
     def install(self, what: str) -> None:
         ran = uv(
@@ -208,22 +209,16 @@ def test_every_locklab_module_imports_in_the_light_install(tool):
     assert "site-packages" in ran.stdout
 
 
-def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path):
-    repository = tmp_path / "repository"
-    copy_project(repository)
-    copy_page_data(repository)
-    who = ["-c", "user.name=Someone", "-c", "user.email=someone@example.org"]
-    for words in (["init", "-q"], ["add", "--all", "--force"], [*who, "commit", "-q", "-m", "all"]):
-        subprocess.run(["git", "-c", "core.compression=0", *words], cwd=repository, check=True)
-    reader = Installed(tmp_path, f"locklab[workbook,servers] @ git+{repository.as_uri()}")
+def test_the_installed_workbook_opens_in_the_current_folder(tool, tmp_path):
+    """It borrows Jupyter from this environment. test_first_run.py installs the extras."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = str(probe.getsockname()[1])
     environment = {name: value for name, value in os.environ.items() if "DISPLAY" not in name}
-    environment |= {"JUPYTER_PORT": port, "HOME": str(tmp_path)}
+    environment |= {"JUPYTER_PORT": port, "HOME": str(tmp_path), "PYTHONPATH": str(SITE_PACKAGES)}
     with subprocess.Popen(
-        reader.command(),
-        cwd=reader.folder,
+        tool.command(),
+        cwd=tmp_path,
         env=environment,
         text=True,
         stdout=subprocess.PIPE,
@@ -236,14 +231,17 @@ def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path
             jupyter.terminate()
             time.sleep(0.5)
     assert f"http://127.0.0.1:{port}/lab" in output, output
-    copied = {path.name for path in (reader.folder / "my-notebooks").rglob("*.ipynb")}
+    copied = {path.name for path in (tmp_path / "my-notebooks").rglob("*.ipynb")}
     assert copied == {path.name for path in (ROOT / "notebooks").glob("*.ipynb")}
     for starter in (ROOT / "notebooks").glob("php/**/*.php"):
-        copy = reader.folder / "my-notebooks" / starter.relative_to(ROOT / "notebooks")
+        copy = tmp_path / "my-notebooks" / starter.relative_to(ROOT / "notebooks")
         if starter.stem in former_exercises():  # Only readers who had it get it.
             assert not copy.exists()
         else:
             assert copy.read_bytes() == starter.read_bytes()
-    for notebook, target in links(reader.folder / "my-notebooks"):
+    for notebook, target in links(tmp_path / "my-notebooks"):
         assert (notebook.parent / target).exists()
-    assert reader.run("check").stdout.splitlines()[-1] == "Ready. To begin: locklab"
+    report = subprocess.check_output(
+        tool.command("check"), cwd=tmp_path, env=environment, text=True
+    )
+    assert report.splitlines()[-1] == "Ready. To begin: locklab"

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.project.bytecode import reuse_our_bytecode
 from tests.project.source import ROOT, copy_page_data, copy_project
 from tests.saved.recordings import notebooks
 
@@ -38,5 +39,6 @@ def test_the_first_chapter_runs_in_an_installation_of_under_500_mb(tmp_path):
     assert "Lock Lab: " in run(tmp_path, sys.executable, "lab.py", "progress")
     kibibytes = int(run(tmp_path, "du", "-sk", ".venv").split()[0])  # before any more bytecode
     assert kibibytes * 1024 < 500_000_000
+    reuse_our_bytecode(tmp_path / ".venv", tmp_path)
     run(tmp_path, ".venv/bin/pytest", "-q", "--nbval", "notebooks/00-start-here.ipynb")
     run(tmp_path, ".venv/bin/python", "-c", "\n".join([*sorted(IMPORTS), START_POSTGRESQL]))

@@ -11,6 +11,7 @@ import subprocess
 from pathlib import Path
 
 from locklab.stores.mysql.installation import MYSQL, find
+from tests.project.bytecode import reuse_our_bytecode
 from tests.project.source import ROOT
 from tests.project.test_images import empty_environment, instructions, uv
 
@@ -45,6 +46,8 @@ class Image:
                 self._copy(*rest.split())
             elif name == "RUN" and rest.startswith("python -m pip install"):
                 self._install(shlex.split(rest.split("&&")[0])[4:])
+                if "--editable" in rest:  # the last installation
+                    reuse_our_bytecode(self.folder / "local", self._project)
             elif name == "RUN" and rest.startswith("python -c"):
                 command = shlex.split(rest)
                 subprocess.run(command, cwd=self._project, env=self.environment, check=True)

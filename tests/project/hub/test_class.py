@@ -19,6 +19,7 @@ import psutil
 import pytest
 import requests
 
+from tests.project.bytecode import SITE_PACKAGES, reuse_bytecode, site_packages
 from tests.project.hub import memory
 from tests.project.hub.engine import Container, Engine, free_port
 from tests.project.hub.image import Image
@@ -67,6 +68,7 @@ def install_hub(folder: Path) -> str:
     python = empty_environment(folder / "venv")
     result = uv("pip", "install", "--python", python, "-r", str(SHIPPED / "requirements.txt"))
     assert result.returncode == 0, result.stderr
+    reuse_bytecode(SITE_PACKAGES, site_packages(folder / "venv"))
     npm = ["npm", "install", "--silent", "--prefix", folder, "configurable-http-proxy@5"]
     subprocess.run(npm, check=True)
     return f"{folder}/venv/bin:{folder}/node_modules/.bin"
@@ -101,6 +103,8 @@ def hub_url(folder, engine):
 
         try:
             wait_until(is_ready, "the hub to start")
+            image = site_packages(engine.image.folder / "local")
+            reuse_bytecode(site_packages(folder / "venv"), image)  # for JupyterHub's own modules
             yield url
             processes = [psutil.Process(hub.pid), *psutil.Process(hub.pid).children()]
             size = sum(process.memory_full_info().pss for process in processes)
