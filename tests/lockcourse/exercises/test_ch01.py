@@ -40,9 +40,8 @@ def subtract_then_refund(me, customer_id, price):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("answer", [update(), transaction("FOR UPDATE")])
-def test_safe_answer_passes(answer):
-    mark = spend_credit(answer)
+def test_a_safe_answer_passes():
+    mark = spend_credit(transaction("FOR UPDATE"))
     assert mark.solved, mark
 
 

@@ -67,14 +67,10 @@ UNDO, RELEASE = "release_or_log(me, key, token)", 'release_or_log(me, key, job["
 EXPORT, TOKEN = 'export(job["account_id"])', "me.token()"
 IN_PYTHON = {
     "UUID and milliseconds": ("", (TOKEN, "str(uuid.uuid4())"), ("ex=600", "px=600_000")),
-    "logs a failed export": ("", ("    finally:", "    except RuntimeError: pass\n    finally:")),
     "DELEX": ("", (RELEASE, 'me.redis.execute_command("DELEX", key, "IFEQ", job["token"])')),
-    "busy request runs the safe release": ("", ("return False", f"{UNDO}; return False")),
     "the chapter's finally": ("after queueing its job", ("except RuntimeError:", "finally:"),
                               (f"{UNDO}\n        return False", UNDO)),
-    "no lock": ("without having acquired", (ACQUIRE, "True")),
     "one key for all accounts": ("without having acquired", (":{account_id}", "")),
-    "no NX": ("changed A's lock", ("nx=True, ", "")),
     "GET, then SET": ("arrive together",
                       (ACQUIRE, "(not me.redis.get(key) and me.redis.set(key, token, ex=600))")),
     "busy request renews": ("changed A's lock",

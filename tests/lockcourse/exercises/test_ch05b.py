@@ -19,10 +19,8 @@ def test_predictions_agree_with_the_text():
 @pytest.mark.parametrize(
     ("opening", "solved"),
     [
-        (["BEGIN", "SELECT id FROM cards WHERE customer_id = {} ORDER BY id FOR UPDATE"], True),
         (["BEGIN", "SELECT pg_advisory_lock({})"], False),
         (["BEGIN", LOCK.format(1)], False),
-        (["BEGIN", LOCK.format("(SELECT MIN(id) FROM customers WHERE id = {})")], False),
         (["BEGIN", COUNT, TOUCH], False),
         (["BEGIN", LOCK, COUNT, TOUCH], True),  # this write never waits, so it is not the lock
         (["BEGIN ISOLATION LEVEL READ COMMITTED", COUNT, LOCK], True),

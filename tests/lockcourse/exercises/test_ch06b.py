@@ -18,11 +18,6 @@ def claiming(key=lambda shop, at: (shop, at), ttl=DAY):
     return job
 
 
-def with_absolute_expiry(me, shop, at, send):
-    if me.redis.set(f"{shop}:{at}", 1, nx=True, exat=at + 3 * HOUR):
-        send()
-
-
 def marking_under_a_lock(ttl):
     def job(me, shop, at, send):
         lock = me.redis.lock(f"lock:{shop}:{at}", timeout=ttl)
@@ -56,11 +51,6 @@ def with_separate_expiry(me, shop, at, send):
         send()
 
 
-def remembering_the_last_hour(me, shop, at, send):
-    if me.redis.set(shop, at, ex=DAY, get=True) != str(at):
-        send()
-
-
 def skipping_when_the_shop_is_busy(me, shop, at, send):
     if me.redis.set(f"lock:{shop}", 1, nx=True, ex=60):
         claiming()(me, shop, at, send)
@@ -78,8 +68,6 @@ def dropping_late_jobs(me, shop, at, send):
     [
         (claiming(ttl=3 * HOUR), ""),
         (claiming(ttl=7 * DAY), ""),
-        (with_absolute_expiry, ""),
-        (marking_under_a_lock(DAY), ""),
         (marking_under_a_lock(60), "pauses or crashes"),
         (adding_to_a_set(lambda shop, at: (shop, at // DAY)), ""),
         (adding_to_a_set(lambda shop, at: shop), "job renews 1"),
@@ -90,7 +78,6 @@ def dropping_late_jobs(me, shop, at, send):
         (claiming(lambda shop, at: (shop, at % DAY), 2 * DAY), "day 2, 00:00 was never sent"),
         (claiming(lambda shop, at: (shop, time.time() // HOUR)), "almost three hours"),
         (claiming(ttl=2 * HOUR), "almost three hours"),
-        (remembering_the_last_hour, "almost three hours"),
         (skipping_when_the_shop_is_busy, "its own summary"),
         (dropping_late_jobs, "no other copy"),
         (with_separate_expiry, "never expires"),

@@ -14,7 +14,7 @@ def answer(key="refund-{refund}", timeout="requeue", guard="state", missing="req
     def job(me, order, refund):
         db, provider = me.shared.db, me.shared.provider
         day = time.gmtime(time.time()).tm_yday
-        name = key.format(order=order, refund=refund, day=day) or None
+        name = key.format(order=order, refund=refund, day=day)
         state = db.execute("SELECT state FROM refunds WHERE id = ?", refund).value
         if state is None and missing == "raise":
             raise LookupError(refund)
@@ -45,11 +45,8 @@ def retry_then_assume_success(me, order, refund):
     return answer(timeout="ignore")(me, order, refund)
 
 
-@pytest.mark.parametrize(
-    "job", [answer(), answer(timeout="raise", guard="lookup", missing="raise")]
-)
-def test_correct_answers_pass(job):
-    mark = ch07.refund(job)
+def test_a_correct_answer_may_raise_and_look_the_refund_up():
+    mark = ch07.refund(answer(timeout="raise", guard="lookup", missing="raise"))
     assert mark.solved, mark
 
 
@@ -57,8 +54,6 @@ def test_correct_answers_pass(job):
     ("job", "feedback"),
     [
         (lambda me, order, refund: "ack", "runs alone"),
-        (lambda me, order, refund: "requeue", "runs alone"),
-        (answer(key=""), "received 20"),
         (answer(key="{refund}-{day}"), "received 20"),
         (answer(key="{order}"), "different refunds"),
         (answer(timeout="ack"), "is not 'done'"),

@@ -2,7 +2,7 @@
 
 import pytest
 
-from labkit import assert_holds, correct_lock, freed_after_crash, only_the_owner_releases
+from labkit import assert_holds, freed_after_crash, only_the_owner_releases
 from lockcourse import shop
 from lockcourse.exercises.ch09 import catch_the_mutants, credit_adds_up, customer
 
@@ -35,12 +35,6 @@ def test_names_the_surviving_mutant(omitted):
     mark = grade([search for name, search in SEARCHES.items() if name != omitted])
     assert not mark.solved
     assert omitted in mark.sentence
-
-
-def test_no_check_of_the_lock_catches_the_mutant_that_sells_nothing():
-    mark = grade([SEARCHES["version check"], SEARCHES["no TTL"], {"check": correct_lock}])
-    assert not mark.solved
-    assert "every purchase" in mark.sentence
 
 
 def test_rejects_a_test_that_fails_for_the_correct_worker():

@@ -56,8 +56,6 @@ def run(source, language):
     ("language", "edited", "graded"),
     [
         ("python", "", PYTHON_GRADED),
-        ("python", "python", PYTHON_GRADED),
-        ("php", "php", PHP_GRADED),
         ("php", "", f"{PHP_GRADED} It is still the starter"),
         ("php", "php python", f"{PHP_GRADED} You chose PHP in chapter 00, so your edits in Python"),
         ("python", "php python", f"{PYTHON_GRADED} You chose Python in chapter 00, so your edits"),

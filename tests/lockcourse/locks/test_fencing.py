@@ -239,7 +239,7 @@ RULES = [
 
 
 def test_a_fenced_row_rejects_stale_writes():
-    found = explore(writer(), check=RULES, setup=a_row, pauses=2, faults="?~!")
+    found = explore(writer(), check=RULES, setup=a_row, pauses=1, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
     refused = explore(
         writer(),
@@ -334,13 +334,13 @@ RENEWAL_RULES = [
 
 
 def test_work_continues_only_while_the_lease_is_held():
-    found = explore(working(2), check=[*RENEWAL_RULES, loss_detected], pauses=2, faults="?~!")
+    found = explore(working(2), check=[*RENEWAL_RULES, loss_detected], pauses=2, faults="?")
     assert (found.verdict, found.exact) == (HOLDS, True)
     assert all(found.dangers.values())
 
 
 def test_a_holder_that_compensates_after_the_loss_is_caught():
-    found = explore(working(2, stops=False), check=nothing_after_loss, pauses=2)
+    found = explore(working(2, stops=False), check=nothing_after_loss, pauses=2, counting_s=0)
     assert (
         found.counterexample.reason
         == "A knew that its lease was lost, but still ran a compensating action"

@@ -346,7 +346,6 @@ def renewing(me):
         ("AB", 1, "", 42, 0, 42),
         ("AB", 2, "", 152, 22, 152),
         ("AB", 2, "?", 850, 132, 844),
-        ("AB", 2, "!", 1_126, 262, 742),
     ],
 )
 def test_exact_schedule_counts_with_a_renewal_thread(

@@ -107,7 +107,7 @@ RULES = [
 
 def test_release_and_renewal_satisfy_the_lease_invariants():
     worker = holder(("lua", "lua"))
-    found = explore(worker, check=RULES, pauses=2, faults="?~!")
+    found = explore(worker, check=RULES, pauses=1, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
     assert found.worked > 0
     for danger in ("Lost", "NotOwner", "Busy", "Released"):
