@@ -6,8 +6,6 @@ tokens, times and generated IDs, often signed or encrypted, and none of those is
 
 import shlex
 import shutil
-import subprocess
-import sys
 
 import pytest
 
@@ -109,12 +107,16 @@ run("127.0.0.1", int(sys.argv[1]), get_wsgi_application())
 LOGINS = "--before 'A=POST /login --form email=ana' --before 'B=POST /login --form email=ben'"
 
 
-def assert_search_passes(folder, app, arguments):
-    (folder / "schema.sql").write_text(SCHEMA)
-    command = [sys.executable, "-m", "locklab", "explore", "--app", app, "--sql", "schema.sql"]
-    command += shlex.split(f"{arguments} {LOGINS}")
-    result = subprocess.run(command, cwd=folder, capture_output=True, text=True)
-    assert result.returncode == 0, result.stdout + result.stderr
+@pytest.fixture
+def assert_search_passes(monkeypatch, locklab_explore):
+    def search(folder, app, arguments):
+        monkeypatch.chdir(folder)
+        (folder / "schema.sql").write_text(SCHEMA)
+        words = "--app", app, "--sql", "schema.sql", *shlex.split(f"{arguments} {LOGINS}")
+        exit_code, report, errors = locklab_explore(*words)
+        assert exit_code == 0, report + errors
+
+    return search
 
 
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
@@ -130,7 +132,9 @@ def assert_search_passes(folder, app, arguments):
         ),
     ],
 )
-def test_a_correct_laravel_request_holds(sessions, arguments, tmp_path, current_php_on_path):
+def test_a_correct_laravel_request_holds(
+    sessions, arguments, tmp_path, current_php_on_path, assert_search_passes
+):
     folder = shutil.copytree(ROOT / "examples/laravel-app", tmp_path / "application")
     (folder / "routes/web.php").write_text(LARAVEL_ROUTES)
     (folder / "resources/views/ticket.blade.php").write_text(BLADE_PAGE)
@@ -142,6 +146,6 @@ def test_a_correct_laravel_request_holds(sessions, arguments, tmp_path, current_
 
 
 @pytest.mark.needs("django", "mariadb", "virtual-time")
-def test_a_correct_django_request_holds_with_a_gap_in_the_ids(tmp_path):
+def test_a_correct_django_request_holds_with_a_gap_in_the_ids(tmp_path, assert_search_passes):
     (tmp_path / "app.py").write_text(DJANGO)
     assert_search_passes(tmp_path, "/usr/bin/python3 app.py {PORT}", "'POST /page' --pauses 0")

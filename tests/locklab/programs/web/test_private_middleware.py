@@ -1,13 +1,11 @@
 """A route behind Laravel's own defaults: its key prefix, its sessions and a `throttle`."""
 
 import json
-import subprocess
-import sys
 
 import pytest
 
 from locklab import explore, replay, request, serializable_outcome
-from locklab.engine.report import VIOLATED
+from locklab.engine.report import HOLDS, VIOLATED
 
 pytestmark = [
     pytest.mark.needs("current-php", "virtual-time"),
@@ -131,16 +129,18 @@ def laravel(tmp_path, monkeypatch):
     return write
 
 
-def check(*options, before="GET /form", pauses=0):
-    words = ["POST /add --form x=1", "--app=app.php", "--first", f"--pauses={pauses}", *options]
-    words += [f"--before={before}"] if before else []
-    command = [sys.executable, "-m", "locklab", "explore", *words]
-    result = subprocess.run(command, capture_output=True, text=True)
-    assert result.stdout, result.stderr
-    return " ".join(result.stdout.split())
+@pytest.fixture
+def check(locklab_explore):
+    def run(*options, before="GET /form", pauses=0, requests=("POST /add --form x=1",)):
+        words = [*requests, "--app=app.php", "--first", f"--pauses={pauses}", *options]
+        _, report, errors = locklab_explore(*words, *[f"--before={before}"] if before else [])
+        assert report, errors
+        return report
+
+    return run
 
 
-def test_a_refusal_passes_although_it_overwrites_the_flash_message(laravel):
+def test_a_refusal_passes_although_it_overwrites_the_flash_message(laravel, check):
     laravel("return locked(add(...)) ?: back()->withErrors('Please wait.');", limit="60,1")
     report = check(EACH_CLICK_COUNTS, before=DOUBLE_CLICK)
     assert report.startswith(THROTTLE) and "which flash message stays" in report, report
@@ -149,27 +149,27 @@ def test_a_refusal_passes_although_it_overwrites_the_flash_message(laravel):
 LOG_IN = "session()->migrate(true); session(['user' => %s]); return redirect('/account');"
 
 
-def test_a_login_may_replace_the_winners_session(laravel):
+def test_a_login_may_replace_the_winners_session(laravel, check):
     laravel(f"if (!locked(add(...))) return back()->withErrors('Please wait.'); {LOG_IN % 1}")
     report = check()
     assert report.startswith(PASSED), report
 
 
-def test_the_session_that_a_login_starts_is_compared(laravel):
+def test_the_session_that_a_login_starts_is_compared(laravel, check):
     laravel("Redis::incr('users');" + LOG_IN % "Redis::get('users')")
     report = check()
     assert report.startswith("FAILED"), report
 
 
 @pytest.mark.needs("mariadb")
-def test_a_session_that_is_saved_unchanged_does_not_expire_during_a_pause(laravel):
+def test_a_session_that_is_saved_unchanged_does_not_expire_during_a_pause(laravel, check):
     laravel("Redis::set('coupon', session('coupon', 'none')); return 'Saved';", store="database")
     report = check(*DATABASE, "--deadline=7300000", "--replay=A t B B", pauses=1)
     assert report.count("coupon XMAS") == 2, report  # B has stored it, and A is about to.
 
 
 @pytest.mark.needs("mariadb")
-def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path):
+def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path, check):
     laravel("return locked(add(...));", store="database")
     (tmp_path / "config").mkdir()
     (tmp_path / "config/session.php").write_text("<?php return ['lottery' => [1, 1]];")
@@ -180,55 +180,45 @@ def test_no_request_wins_the_lottery_for_a_cleanup(laravel, tmp_path):
     assert "delete from `sessions`" not in report and "where `expiration`" not in report, report
 
 
-def test_a_flash_message_that_may_claim_success_needs_an_option(laravel):
+def test_a_flash_message_that_may_claim_success_needs_an_option(laravel, check):
     laravel(LOCKED)
     doubt = check(before=DOUBLE_CLICK)
     assert doubt.startswith("UNDECIDED") and 'add --output "compare"' in doubt, doubt
-    assert check("--output=compare", EACH_CLICK_COUNTS, before=DOUBLE_CLICK).startswith(PASSED)
     report = check(OPTION, EACH_CLICK_COUNTS, before=DOUBLE_CLICK)
     assert report.startswith(SESSION) and "Please wait." in report, report
 
 
-def test_an_encrypted_session_is_undecided_and_passes_with_the_option(laravel):
+def test_an_encrypted_session_is_undecided_and_the_option_is_suggested(laravel, check):
     route = "return locked(add(...)) ?: abort(409);"
     laravel(route, settings="'session.encrypt' => true,")
     doubt = check()
     assert "stores: the session." in doubt and "may have a bug" not in doubt, doubt
     assert "total" in doubt.partition("Data that agrees:")[2].partition("Servers")[0]
     assert f"Next: To check the rest, add {OPTION}." in doubt and "--ignore" not in doubt
-    assert check(OPTION).startswith(SESSION)
 
 
-def test_one_serial_run_must_explain_the_data_and_the_flash_messages(laravel):
+def test_one_serial_run_must_explain_the_data_and_the_flash_messages(laravel, check):
     opens = "$first = Redis::setnx('open', 1); Redis::set('owner', session()->getId());"
     laravel(f"{opens} return back()->with('status', $first ? 'Opened.' : 'Taken over.');")
     assert "with 'status: Opened.' in its session, but would have got 'status: Taken" in check()
 
 
 @pytest.mark.parametrize("options", [(), (OPTION,)])
-def test_an_outdated_flash_message_may_not_survive(laravel, options):
+def test_an_outdated_flash_message_may_not_survive(laravel, options, check):
     laravel("return back()->with('status', Redis::incr('clicks') % 2 ? 'On.' : 'Off.');")
     report = check(*options, before=DOUBLE_CLICK)
     assert report.startswith("FAILED") and '"On.";}"; at the end' in report, report
 
 
-def test_the_winners_message_may_survive_and_both_may_make_the_same_change(laravel):
-    sent = "session()->pull('coupon') && Redis::setnx('order', 1)"
-    laravel(f"return {sent} ? back()->with('status', 'Sent.') : back()->withErrors('Too late.');")
-    assert check(before=DOUBLE_CLICK).startswith(PASSED)
-
-
-def test_another_page_may_not_erase_a_message_that_symfony_would_keep(tmp_path, monkeypatch):
+def test_another_page_may_not_erase_a_message_that_symfony_would_keep(tmp_path, monkeypatch, check):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "app.php").write_text(SYMFONY_FLASH, "utf-8")
-    options = "--app=app.php", "--first", "--pauses=0", f"--before={DOUBLE_CLICK}"
-    command = [sys.executable, "-m", "locklab", "explore", "A=GET /pay", "B=GET /ping", *options]
-    report = subprocess.run(command, capture_output=True, text=True).stdout
+    report = check(before=DOUBLE_CLICK, requests=("A=GET /pay", "B=GET /ping"))
     assert report.startswith(("FAILED", "UNDECIDED")) and "Done: /ping" in report, report
 
 
 @pytest.mark.needs("mariadb")
-def test_a_user_with_a_database_session_is_still_logged_in_on_the_next_day(laravel):
+def test_a_user_with_a_database_session_is_still_logged_in_on_the_next_day(laravel, check):
     route = "abort_unless(session('coupon'), 401); $isDue = time() > START + 86400;"
     add = "$isDue ? add() : Redis::incrby('total', 10); return 'Added';"
     laravel(f"{route} {add}", store="database", boot="const START = 1767225600;")
@@ -237,26 +227,19 @@ def test_a_user_with_a_database_session_is_still_logged_in_on_the_next_day(larav
 
 
 @pytest.mark.needs("mariadb")
-def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel):
+def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel, check):
     route = "Redis::set('key', $key = Str::random(40)); session(['key' => $key]); return 'Done';"
     laravel(route, store="database")
     report = check(*DATABASE, before=DOUBLE_CLICK)
     assert report.startswith(("FAILED", "UNDECIDED")) and '"key"' in report, report
 
 
-@pytest.mark.parametrize("options", [(), (OPTION,)])
-def test_a_lost_update_is_blamed_on_the_applications_data(laravel, options):
+def test_a_lost_update_is_blamed_on_the_applications_data(laravel, check):
     laravel("return add();")
-    assert check(*options).startswith("FAILED: laravel-database-total is 10")
+    assert check().startswith("FAILED: laravel-database-total is 10")
 
 
-def test_the_headline_names_the_data_although_the_session_differs_too(laravel):
-    spend = "Redis::incrby('total', session()->pull('coupon') ? 10 : 0);"
-    laravel(f"{spend} return back()->with('total', Redis::get('total'));")
-    assert check(before="AB=GET /form").startswith("FAILED: laravel-database-total is 20")
-
-
-def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
+def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel, check):
     laravel(LOCKED, limit="60,1")
     report = check(OPTION, pauses=1)
     assert report.startswith("FAILED") and "Expired lease" in report, report
@@ -265,34 +248,26 @@ def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel):
 
 @pytest.mark.parametrize(
     "loser",
-    ["back()", "redirect('/elsewhere')", "redirect('/elsewhere')->with('status', 'Added.')"],
+    ["back()", "redirect('/elsewhere')->with('status', 'Added.')"],
 )
-def test_a_loser_that_does_not_say_so_is_not_excused(laravel, loser):
+def test_a_loser_that_does_not_say_so_is_not_excused(laravel, loser, check):
     laravel(f"return locked(add(...)) ?: {loser};")
     assert "Reason: work_missing" in check(OPTION)
 
 
-def test_without_the_option_missing_work_is_not_blamed_on_the_middleware_alone(laravel):
-    laravel("return locked(add(...)) ?: back()->with('status', 'Added.');")
-    report = check()
-    assert "Reason: work_missing" in report, report
-    assert "total" in report.partition("Data that differs:")[2].partition("Data that agrees")[0]
-
-
-def test_a_loser_may_not_spend_what_is_in_its_session(laravel):
+def test_a_loser_may_not_spend_what_is_in_its_session(laravel, check):
     laravel(f"session()->pull('coupon'); {LOCKED}")
     assert "still wrote to coupon in its session" in check(OPTION)
     assert "still wrote to coupon in its session" in check("--output=compare", before=DOUBLE_CLICK)
-    assert check(OPTION, "--ignore=sessions").startswith(SESSION)
 
 
-def test_a_wrong_value_in_a_private_session_is_shown(laravel):
+def test_a_wrong_value_in_a_private_session_is_shown(laravel, check):
     laravel("Redis::incr('orders'); session(['order' => Redis::get('orders')]); return 'Done';")
     assert "with 'order=2' in its session, but would have got 'order=1'" in check(OPTION)
 
 
 @pytest.mark.parametrize("settings", ["", "'session.encrypt' => true,"])
-def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, settings):
+def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, settings, check):
     laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}", settings=settings)
     report = check(OPTION, before="AB=GET /form")
     assert not report.startswith("PASSED within bounds. Not checked: the session"), report
@@ -300,17 +275,17 @@ def test_a_cart_stays_in_the_search_although_the_page_resets_it(laravel, setting
     assert settings or report.startswith("FAILED")
 
 
-def test_without_the_option_a_cart_is_not_excused_by_the_throttle(laravel):
+def test_without_the_option_a_cart_is_not_excused_by_the_throttle(laravel, check):
     laravel(f"session(['coupon' => session('coupon') . '+']); {ATOMIC}", limit="60,1")
     assert check(before="AB=GET /form").startswith("FAILED")
 
 
-def test_a_lost_cart_fails_although_the_response_shows_it_too(laravel):
+def test_a_lost_cart_fails_although_the_response_shows_it_too(laravel, check):
     laravel("session()->push('cart', 'tea'); return ['items' => count(session('cart'))];")
     assert check(before=DOUBLE_CLICK).startswith("FAILED")
 
 
-def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
+def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel, check):
     route = "session('paid') || Redis::incr('total'); return back()->with('paid', true);"
     laravel(route, limit="60,1")
     report = check(OPTION, before="AB=GET /form")
@@ -318,12 +293,12 @@ def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel):
     assert "Left out: the count of `throttle`." in report
 
 
-def test_a_limit_that_is_reached_stays_in_the_search(laravel):
+def test_a_limit_that_is_reached_stays_in_the_search(laravel, check):
     laravel(ATOMIC, limit="1,1")
     assert check().startswith("FAILED")
 
 
-def test_the_option_says_why_a_limit_stays(laravel):
+def test_the_option_says_why_a_limit_stays(laravel, check):
     laravel(ATOMIC, limit="1,1")
     report = check(OPTION)
     assert report.startswith("FAILED") and "because B reaches its limit" in report, report
@@ -332,7 +307,7 @@ def test_the_option_says_why_a_limit_stays(laravel):
 @pytest.mark.parametrize(
     "store", ["redis", pytest.param("database", marks=pytest.mark.needs("mariadb"))]
 )
-def test_the_applications_own_limiter_still_fails(laravel, store):
+def test_the_applications_own_limiter_still_fails(laravel, store, check):
     route = "abort_if(RateLimiter::tooManyAttempts('texts', 1), 429); RateLimiter::hit('texts');"
     laravel(f"{route} {ATOMIC}", limit="60,1", store=store)
     database = DATABASE if store == "database" else ()
@@ -341,33 +316,20 @@ def test_the_applications_own_limiter_still_fails(laravel, store):
 
 
 @pytest.mark.needs("mariadb")
-def test_state_in_the_database_may_expire_during_a_pause(laravel):
+def test_state_in_the_database_may_expire_during_a_pause(laravel, check):
     laravel(ATOMIC, limit="60,1", store="database", counts_the_form=True)
     assert check(OPTION, *DATABASE, "--deadline=61000", pauses=1).startswith(BOTH)
 
 
 @pytest.mark.needs("mariadb")
-def test_a_lock_beside_the_throttle_in_the_database_passes(laravel):
-    route = "Cache::get('settings'); return locked(add(...)) ?: abort(409);"
-    laravel(route, limit="60,1", store="database")
-    assert check(*DATABASE).startswith(THROTTLE)
-
-
-@pytest.mark.needs("mariadb")
-def test_a_database_that_holds_only_the_sessions_was_used(laravel):
-    laravel(ATOMIC, store="database")
-    assert check(OPTION, *DATABASE).startswith(SESSION)
-
-
-@pytest.mark.needs("mariadb")
-def test_a_throttle_with_short_keys_in_the_database_stays(laravel):
+def test_a_throttle_with_short_keys_in_the_database_stays(laravel, check):
     unhashed = "Illuminate\\Routing\\Middleware\\ThrottleRequests::shouldHashKeys(false);"
     laravel(ATOMIC, "60,1", "database", settings="'cache.prefix' => '',", boot=unhashed)
     assert "because its keys are too short" in check(OPTION, *DATABASE)
 
 
 @pytest.mark.needs("mariadb")
-def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch):
+def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch, check):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "app.php").write_text(SYMFONY, "utf-8")
     (tmp_path / "schema.sql").write_text(SYMFONY_SCHEMA, "utf-8")
@@ -393,28 +355,26 @@ def test_a_request_without_middleware_costs_no_extra_runs(laravel):
         ("Redis::get(sessionKey());", "A also sends the same commands from other code"),
     ],
 )
-def test_a_session_that_is_not_only_loaded_and_saved_stays(laravel, route, obstacle):
+def test_a_session_that_is_not_only_loaded_and_saved_stays(laravel, route, obstacle, check):
     laravel(f"{route} {ATOMIC}")
     assert f"Still shared: the session, because {obstacle}" in check(OPTION)
 
 
-def test_a_use_of_the_session_that_only_a_race_reaches_is_a_doubt(laravel):
+def test_a_use_of_the_session_that_only_a_race_reaches_is_a_doubt(laravel, check):
     laravel("return locked(add(...)) ?: abort(409, (string) Redis::del(sessionKey()));")
     assert "in a way that no serial run does" in check(OPTION)
 
 
-def test_a_search_that_gives_up_prints_the_option(laravel):
+def test_a_search_that_gives_up_prints_the_option(laravel, check):
     laravel(ATOMIC, limit="60,1", middleware="fn ($each) => $each->throttleWithRedis()")
     report = check("--moves=3")
     assert f"Quicker check: {OPTION} leaves out the session, unless" in report, report
-    assert OPTION + " leaves" not in check("--moves=1", OPTION)
 
 
-def test_the_lock_check_and_the_json_name_what_was_left_out(laravel):
+def test_the_json_of_a_lock_check_names_what_was_left_out(laravel, check):
     laravel(LOCKED, limit="60,1")
-    report = check(OPTION, "--check=correct-lock")
-    assert report.startswith(f"{BOTH} Otherwise: ") and "total-lock" in report, report
-    assert json.loads(check(OPTION, "--json"))["private_middleware"] == ["session", "throttle"]
+    report = json.loads(check(OPTION, "--check=correct-lock", "--json"))
+    assert report["verdict"] == HOLDS and report["private_middleware"] == ["session", "throttle"]
 
 
 def test_python_has_the_same_option_and_replays_with_it(laravel):

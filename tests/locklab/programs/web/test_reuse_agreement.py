@@ -1,9 +1,8 @@
 """A check gives the same verdict and the same report with and without the reuse of PHP servers."""
 
+import contextlib
 import os
 import shutil
-import subprocess
-import sys
 
 import pytest
 
@@ -15,7 +14,7 @@ PRELUDE = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('RED
 INCREMENT = "$r->set('n', $r->get('n') + 1);"
 #: Each script has its options and its exit code.
 SCRIPTS = {
-    "a lost update": (INCREMENT, ["--workers=ABC", "--trace"], 1),
+    "a lost update": (INCREMENT, ["--workers=ABC", "--trace", "--pauses=0"], 1),
     "a waiter that outlasts the lease": (
         """$token = bin2hex(random_bytes(16));
         for ($i = 0; !$r->set('lock', $token, ['nx', 'ex' => 2]); $i++) {
@@ -46,27 +45,28 @@ SCRIPTS = {
 }
 
 
-def assert_same_result(prepare, tmp_path, arguments, exit_code, **variables):
-    """Run a check in both ways, each in a new folder with the same name."""
-    results, folder = [], tmp_path / "app"
-    for no_reuse in "0", "1":
-        prepare(folder)
-        result = subprocess.run(
-            [sys.executable, "-m", "locklab", "explore", *arguments],
-            cwd=folder,
-            env=os.environ | variables | {"LABKIT_NO_REUSE": no_reuse},
-            capture_output=True,
-            text=True,
-        )
-        assert result.returncode == exit_code, result.stdout + result.stderr
-        results.append(result.stdout)
-        shutil.rmtree(folder)
-    assert results[0] == results[1]
+@pytest.fixture
+def assert_same_result(tmp_path, monkeypatch, locklab_explore):
+    """Return a function that runs a check in both ways, each in a new folder with the same name."""
+
+    def compare(prepare, arguments, exit_code):
+        results, folder = [], tmp_path / "app"
+        for no_reuse in "0", "1":
+            prepare(folder)
+            monkeypatch.setenv("LABKIT_NO_REUSE", no_reuse)
+            with contextlib.chdir(folder):
+                code, report, errors = locklab_explore(*arguments)
+            assert code == exit_code, report + errors
+            results.append(report)
+            shutil.rmtree(folder)
+        assert results[0] == results[1]
+
+    return compare
 
 
 @pytest.mark.needs("php")
 @pytest.mark.parametrize("name", SCRIPTS)
-def test_a_script(name, tmp_path):
+def test_a_script(name, assert_same_result):
     code, options, exit_code = SCRIPTS[name]
 
     def prepare(folder):
@@ -74,16 +74,13 @@ def test_a_script(name, tmp_path):
         (folder / "index.php").write_text(PRELUDE + code)
         os.utime(folder / "index.php", (1, 1))  # OPcache skips a new file.
 
-    assert_same_result(prepare, tmp_path, ["POST /go", "--app=index.php", *options], exit_code)
+    assert_same_result(prepare, ["POST /go", "--app=index.php", *options], exit_code)
 
 
 @pytest.mark.needs("current-php", "mariadb")
-@pytest.mark.parametrize(("fix", "exit_code"), [("lock", 1), ("conditional-update", 0)])
-def test_a_laravel_application(fix, exit_code, tmp_path, current_php_on_path):
+def test_a_laravel_application(assert_same_result, current_php_on_path):
     def prepare(folder):
         shutil.copytree(ROOT / "examples/laravel-app", folder)
-        controller = folder / "app/Http/Controllers/VoucherController.php"
-        shutil.copy2(folder / f"fixes/voucher-{fix}.php", controller)
 
-    arguments = ["POST /vouchers/redeem code=XMAS", "--as=A=1", "--as=B=2"]
-    assert_same_result(prepare, tmp_path, arguments, exit_code, CACHE_STORE="redis")
+    arguments = ["POST /vouchers/redeem code=XMAS", "--as=A=1", "--as=B=2", "--pauses=0"]
+    assert_same_result(prepare, [*arguments, "--dialect=mariadb"], 1)

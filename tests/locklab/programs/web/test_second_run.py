@@ -93,19 +93,16 @@ def test_a_history_may_be_a_ledger(check):
 @pytest.mark.parametrize(
     ("arguments", "start"),
     [
-        (arguments, start)
-        for is_kept, arguments, start in [
-            (True, ["POST /pay Authorization:secret"], REPEATED),
-            (False, ["POST /pay?api_token=secret"], REPEATED),
-            (False, ["POST /pay Idempotency-Key:7"], REPEATED),
-            (False, ["A=POST /pay n=1", "B=POST /pay n=1", "--before", "AB=GET /"], REPEATED),
-            (False, [*DOUBLE_CLICK, "--check", "serializable-outcome"], REPEATED),
-            (True, ["POST /pay", "--before", "GET /"], "PASSED"),
-            (False, ["POST /pay X-Tenant:7"], "PASSED"),
-            (False, ["A=POST /pay Authorization:a", "B=POST /pay Authorization:b"], "PASSED"),
-            (False, ["A=POST /pay n=1", "B=POST /pay n=2", "--before", "AB=GET /"], "PASSED"),
-            (False, [*DOUBLE_CLICK, "--check", "final:paid=2"], "PASSED"),
-        ]
+        (["POST /pay Authorization:secret"], REPEATED),
+        (["POST /pay?api_token=secret"], REPEATED),
+        (["POST /pay Idempotency-Key:7"], REPEATED),
+        (["A=POST /pay n=1", "B=POST /pay n=1", "--before", "AB=GET /"], REPEATED),
+        ([*DOUBLE_CLICK, "--check", "serializable-outcome"], REPEATED),
+        (["POST /pay", "--before", "GET /"], "PASSED"),
+        (["POST /pay X-Tenant:7"], "PASSED"),
+        (["A=POST /pay Authorization:a", "B=POST /pay Authorization:b"], "PASSED"),
+        (["A=POST /pay n=1", "B=POST /pay n=2", "--before", "AB=GET /"], "PASSED"),
+        ([*DOUBLE_CLICK, "--check", "final:paid=2"], "PASSED"),
     ],
 )
 def test_only_the_same_request_of_one_client_is_a_double_click(check, arguments, start):

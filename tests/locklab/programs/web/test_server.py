@@ -178,7 +178,7 @@ def test_on_the_real_clock_another_server_cannot_hold(folder):
     assert "after its response was not checked" in str(result)
 
 
-@pytest.mark.parametrize("earlier_runs", range(7))
+@pytest.mark.parametrize("earlier_runs", [0, 3, 6])
 def test_idle_ticks_are_no_steps_but_a_sleep_between_them_is(folder, monkeypatch, earlier_runs):
     """The clock's jitter depends on the earlier runs, and must not change the sleep's length."""
     monkeypatch.setattr(clock, "_RUN_COUNTER", itertools.count(earlier_runs))

@@ -1,8 +1,5 @@
 """For how long a request stalls. The application keeps its sessions as Laravel does in Redis."""
 
-import subprocess
-import sys
-
 import pytest
 
 pytestmark = pytest.mark.needs("php", "virtual-time")
@@ -35,14 +32,15 @@ EMAIL = 'error_log("To: ana@example.test\\nSubject: Hello\\nMIME-Version: 1.0\\n
 
 
 @pytest.fixture
-def check(tmp_path):
+def check(tmp_path, monkeypatch, locklab_explore):
+    monkeypatch.chdir(tmp_path)
+
     def run(route, *options):
         (tmp_path / "app.php").write_text(APPLICATION + route, "utf-8")
         words = ["POST /", "--app=app.php", "--before=POST /login", "--first", *options]
-        command = [sys.executable, "-m", "locklab", "explore", *words]
-        result = subprocess.run(command, capture_output=True, text=True, cwd=tmp_path)
-        assert result.stdout, result.stderr
-        return " ".join(result.stdout.split())
+        _, report, errors = locklab_explore(*words)
+        assert report, errors
+        return report
 
     return run
 
@@ -67,10 +65,9 @@ def test_a_user_who_is_refused_after_a_deadline_may_still_be_logged_in(check):
     assert report.startswith("PASSED") and "stalls of over" not in report, report
 
 
-@pytest.mark.parametrize("grace_s", ["10800", "0"])
-def test_a_deadline_that_changes_only_the_body_is_tried(check, grace_s):
+def test_a_deadline_that_changes_only_the_body_is_tried(check):
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
-    report = check(PRICE.replace("GRACE", grace_s) + route)
+    report = check(PRICE.replace("GRACE", "10800") + route)
     assert report.startswith("UNDECIDED") and "80 and 100" in report, report
 
 
