@@ -57,7 +57,6 @@ def test_a_sleep_that_writes_have_outlasted_does_not_turn_the_clock_back():
     assert [step.at_ms for step in trace.steps[-2:]] == [2, 2]
 
 
-@pytest.mark.needs("php", "virtual-time")
 def test_a_reading_from_before_the_first_step_is_explained(php):
     worker = php("""
         $redis->zAdd('line', microtime(true), $me = getenv('LABKIT_WORKER'));

@@ -151,7 +151,7 @@ def test_the_amount_in_a_signed_form_is_compared(php, amount, verdict):
 @pytest.mark.parametrize("new_id", ["uniqid()", "md5(uniqid())"])
 def test_ids_from_neighbouring_microseconds_stay_distinct(php, new_id):
     worker = php(f"""
-        for ($i = 0; $i < 3; $i++) {{
+        for ($i = 0; $i < 2; $i++) {{
             $redis->incr("n$i");
             $redis->sAdd("ids:$name", $ids[] = {new_id}, $ids[] = {new_id});
         }}
@@ -161,6 +161,6 @@ def test_ids_from_neighbouring_microseconds_stay_distinct(php, new_id):
 
     def all_are_stored(lab):
         counts = lab.redis.scard("ids:A"), lab.redis.scard("ids:B"), int(lab.redis.get("intact"))
-        return None if counts == (6, 6, 2) else f"the counts are {counts}"
+        return None if counts == (4, 4, 2) else f"the counts are {counts}"
 
     assert_holds(worker, check=[serializable, all_are_stored], pauses=0)

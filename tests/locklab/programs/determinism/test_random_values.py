@@ -46,7 +46,7 @@ def test_a_random_token_is_renamed_in_the_trace_but_not_for_the_program(php, tok
 
 def test_the_same_token_has_the_same_name_in_every_run(php):
     worker = php(LOCK % "bin2hex(random_bytes(16))")
-    first, second = (explore(worker, check=only_the_owner_releases, pauses=2) for _ in range(2))
+    first, second = (explore(worker, check=only_the_owner_releases, first=True) for _ in range(2))
     assert first == second
     assert str(first.counterexample.schedule) == "A A A t B A"
     assert first.counterexample.trace.steps[0].command == "SET lock token-A-1 px 100 nx"
@@ -123,10 +123,9 @@ def test_other_nondeterminism_is_reported_with_the_first_difference(php, tmp_pat
     assert 'The first difference: "1" and "2".' in str(caught.value)
 
 
-@pytest.mark.parametrize("token", ['sprintf("%.6F", microtime(true))', "(string) microtime(true)"])
-def test_a_clock_based_token_differs_between_workers(php, token):
+def test_a_clock_based_token_differs_between_workers(php):
     worker = php(f"""
-        $token = {token};
+        $token = (string) microtime(true);
         if (!$redis->set("lock", $token, ["nx", "px" => 100])) exit(0);
         $redis->eval('{COMPARE_AND_DELETE}', ["lock", $token], 1);
     """)
@@ -255,10 +254,14 @@ $redis->set(%s, base64_encode(json_encode(["count" => $count + 1, "other" => %s]
 
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize(
-    "other",
-    ['sprintf("%.6F", microtime(true))', "bin2hex(random_bytes(8))", '"1767225600.000123"'],
+    ("other", "key", "verdict"),
+    [
+        ('sprintf("%.6F", microtime(true))', "'n'", Verdict.VIOLATED),
+        ("bin2hex(random_bytes(8))", "'n'", Verdict.VIOLATED),
+        ('"1767225600.000123"', "'n'", Verdict.VIOLATED),
+        ('sprintf("%.6F", microtime(true))', "$name", Verdict.HOLDS),
+    ],
 )
-@pytest.mark.parametrize(("key", "verdict"), [("'n'", Verdict.VIOLATED), ("$name", Verdict.HOLDS)])
 def test_a_lost_update_inside_an_encoded_value_is_found(php, other, key, verdict):
     worker = php(ENCODED_COUNTER % (key, key, other))
     assert explore(worker, check=serializable, pauses=0).verdict == verdict

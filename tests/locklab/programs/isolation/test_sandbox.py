@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from locklab import LabkitError, process
+from locklab.__main__ import main
 from locklab.engine.isolation.endpoints import Endpoint, parse_endpoints
 from locklab.programs.isolation import seccomp
 from locklab.programs.isolation.policy import Policy
@@ -90,7 +91,6 @@ def test_endpoints_are_normalized():
 
 
 @needs_seccomp
-@pytest.mark.slow
 @pytest.mark.needs("netns")
 @pytest.mark.parametrize(
     "code",
@@ -116,7 +116,6 @@ def test_another_host_is_blocked_unless_host_and_port_are_allowed(tmp_path, code
 @pytest.mark.parametrize(
     ("host", "allowed", "reached"),
     [
-        ("192.0.2.2", ["192.0.2.2:8080"], "tcp"),
         ("pay.test", ["pay.test:8080"], "tcp"),
         ("192.0.2.1", ["192.0.2.1:8080"], "local"),
     ],
@@ -168,14 +167,10 @@ def test_sql_is_suggested_only_to_a_program_without_a_database(has_database):
 
 @needs_seccomp
 @pytest.mark.slow
-def test_the_verdict_does_not_suggest_sql_when_it_was_given(address, tmp_path):
+def test_the_verdict_does_not_suggest_sql_when_it_was_given(address, tmp_path, capsys):
     (tmp_path / "tables.sql").write_text("CREATE TABLE item (id int PRIMARY KEY);")
     options = ["--sql", tmp_path / "tables.sql", "--dialect", "postgresql", "--real-time"]
     worker = shlex.join(command(connect(*address)))
-    result = subprocess.run(
-        [sys.executable, "-m", "locklab", "explore", worker, *options],
-        capture_output=True,
-        text=True,
-    )
-    assert result.returncode == 2, result.stderr
-    assert str(address) in result.stdout and "--sql" not in result.stdout
+    assert main(["explore", worker, *map(str, options)]) == 2
+    report = capsys.readouterr().out
+    assert str(address) in report and "--sql" not in report

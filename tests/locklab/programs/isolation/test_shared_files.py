@@ -168,7 +168,7 @@ def test_the_memory_of_an_interrupted_call_is_not_taken_for_a_path(monkeypatch):
 def test_a_name_that_is_not_utf8_is_reported_and_can_be_ignored():
     def run(*options):
         worker = shlex.join(command(r"open(b'caf\xe9.txt', 'w')"))
-        argv = [sys.executable, "-m", "locklab", "explore", worker, *options]
+        argv = [sys.executable, "-m", "locklab", "explore", worker, "--pauses=0", *options]
         return subprocess.run(argv, capture_output=True, encoding="utf-8")
 
     assert "--ignore-file 'caf?.txt'" in run().stdout

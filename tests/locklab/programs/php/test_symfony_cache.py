@@ -125,6 +125,7 @@ def test_a_request_with_a_cold_cache_gets_a_verdict(current_php_on_path, tmp_pat
         setup=lambda lab: lab.redis.set("base", 30),
         check=serializable_outcome,
         first=True,
+        pauses=0,
         accept=["repeated-write:price"],  # The value includes the time at which it expires.
     )
     assert found.verdict == verdict

@@ -43,7 +43,7 @@ def test_read_modify_write_loses_an_update_without_a_lock(explored):
     output, code = explored(READ_THEN_WRITE % "", "--trace")
     assert "violated in 4 of 6 schedules" in output and code == 1
     assert "UPDATE account SET balance = 70 WHERE id = 1" in output
-    output, code = explored(LOCKED)
+    output, code = explored(f"""$db->exec("SET client_encoding TO 'UNICODE'"); {LOCKED}""")
     assert "no failing schedule among 24 " in output and code == 0
 
 
@@ -55,12 +55,6 @@ def replies(code, schedule):
     return json.loads(found.value)
 
 
-def test_unicode_is_accepted_as_a_name_of_utf8(explored):
-    output, code = explored(f"""$db->exec("SET client_encoding TO 'UNICODE'"); {LOCKED}""")
-    assert code == 0, output
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize("binary", [False, True])
 def test_values_round_trip_in_binary_and_text_format(binary):
     code = f"""
@@ -98,15 +92,10 @@ import time
 db.execute("INSERT INTO log (n) VALUES (1)")
 time.sleep(2)
 said = db.execute("SELECT at, now(), statement_timestamp(), CURRENT_DATE FROM log").fetchone()
+said += db.execute("SELECT statement_timestamp()").fetchone()  # without a table
 """
     began, later = "2026-01-01 00:00:00+00:00", "2026-01-01 00:00:02+00:00"
-    assert replies(code, "A A t A A") == [began, began, later, "2026-01-01"]
-
-
-@pytest.mark.needs("virtual-time")
-def test_the_clock_is_virtual_in_a_query_without_a_table():
-    code = 'said = db.execute("SELECT now()").fetchone()'
-    assert replies(code, "A A A") == ["2026-01-01 00:00:00+00:00"]
+    assert replies(code, "A A t A A A") == [began, began, later, "2026-01-01", later]
 
 
 @pytest.mark.parametrize(("move", "left"), [("A?", 70), ("A~", 100), ("A!", 100)])
@@ -166,7 +155,6 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, monkeypatch):
     connection.finish()
 
 
-@pytest.mark.slow
 def test_settings_and_batches_follow_their_transaction():
     code = """
 db.execute("SET application_name = kept"); db.commit()
@@ -181,7 +169,6 @@ except psycopg.errors.DivisionByZero:
     assert replies(code, "A " * 11) == ["kept", 100, True]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "setting", "steps"),
     [

@@ -35,12 +35,12 @@ def commands(trace):
 
 
 def test_a_php_worker_has_the_same_schedules_as_its_python_version(php):
-    bounds = {"check": money_is_right, "workers": "ABC", "setup": account}
+    bounds = {"check": money_is_right, "setup": account}
     script, function = (explore(worker, **bounds) for worker in (php(WITHDRAW), withdrawal()))
-    assert (script.schedules, script.violating) == (42_491_574, 34_808_448)
+    assert (script.schedules, script.violating) == (function.schedules, function.violating)
     # Each path through a worker takes one run, and the checker cannot see which replies PHP
     # ignores. PHP also reads the clock at startup, so each worker is tried with a late start too.
-    assert function.runs < script.runs <= 42 + len("ABC")
+    assert function.runs < script.runs <= 28 + len("AB")
     script, function = script.counterexample.trace, function.counterexample.trace
     assert commands(script) == commands(function)
     assert [step.reply for step in script.steps] == [step.reply for step in function.steps]

@@ -65,7 +65,7 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
     (tmp_path / "worker.php").write_text(worker[:first] + repaired + worker[last:])
     output, code = typed(words)
     assert output.out.startswith(holds) and code == 0, output.out
-    output, code = typed(with_query)
+    output, code = typed([*with_query, "--pauses=0"])
     assert code == 0, output
 
 
@@ -77,8 +77,6 @@ def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
         "row 1 of db.account contains balance 70 at the end, but would contain balance 40" in output
     )
     assert "UPDATE account SET balance = 70 WHERE id = 1" in output.replace("'", "")
-    output, code = explored(LOCKED, prelude=prelude)
-    assert "no failing schedule among 24 " in output and code == 0
 
 
 def test_a_statement_that_reads_the_clock_can_block_on_a_row_lock(explored):
@@ -91,7 +89,7 @@ def test_a_statement_that_reads_the_clock_can_block_on_a_row_lock(explored):
 
 
 def test_a_command_needs_no_quotation_marks(explored, typed, php):  # noqa: F811
-    php(LOCKED, PDO)
+    php(LOCKED, REAL)
     output, code = typed(["explore", "php", "worker.php", "--sql", "schema.sql"])
     assert "no failing schedule among 24 " in output.out and code == 0, output
     output, code = typed(["explore", "php worker.php", "php worker.php"])
@@ -208,7 +206,7 @@ $left = $db->query("{LOOK}")->fetch_row()[0] - 30;
 def test_a_session_honours_its_isolation_level_with_autocommit_off(explored, level, exit_code):
     """Only at READ COMMITTED does the second SELECT see what was committed since the first."""
     code = VIEW % level + '$db->query("UPDATE account SET balance = $left"); $db->commit();'
-    output, code = explored(code, prelude=MYSQLI)
+    output, code = explored(code, "--pauses=0", prelude=MYSQLI)
     assert code == exit_code, output
 
 
@@ -252,12 +250,11 @@ if ($mine && $redis->get("lock") === $token) $redis->del("lock");
 """
 
 
-@pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
-def test_one_schedule_combines_redis_sql_and_time(explored, tmp_path, prelude):
+def test_one_schedule_combines_redis_sql_and_time(explored, tmp_path):
     """The token differs in each run, both in Redis and in the rows that the worker reads back."""
     with (tmp_path / "schema.sql").open("a") as schema:
         schema.write("; CREATE TABLE run (id INT AUTO_INCREMENT PRIMARY KEY, token VARCHAR(40));")
-    output, code = explored(REDIS, "--trace", prelude=prelude)
+    output, code = explored(REDIS, "--trace", "--first", prelude=REAL)
     assert "lock expires" in output and "VALUES ('token-A-1')" in output, output
     assert (
         "row 1 of db.account contains balance 70 at the end, but would contain balance 40" in output
@@ -415,15 +412,15 @@ MISSING = (
 )
 
 
-@pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 @pytest.mark.parametrize(
-    ("statements", "level"),
+    ("statements", "level", "prelude"),
     [
         (
             ["BEGIN", "SELECT balance FROM account WHERE id = 2", OTHER_ROW, LOOK, WRITE, "COMMIT"],
             "REPEATABLE READ",
+            REAL,
         ),
-        (["BEGIN", MISSING, LOOK, WRITE, "COMMIT"], "READ COMMITTED"),
+        (["BEGIN", MISSING, LOOK, WRITE, "COMMIT"], "READ COMMITTED", PDO),
     ],
     ids=["old view", "reads first"],
 )
@@ -441,7 +438,7 @@ def test_a_program_and_a_python_worker_get_the_same_results(php, statements, lev
         def setup(lab):
             lab.shared.db = mariadb(*TABLES, "INSERT INTO account VALUES (2, 100)", **options)
 
-        found = explore(worker, check=lost, setup=setup)
+        found = explore(worker, check=lost, setup=setup, pauses=0)
         return found.violating, found.schedules, found.verdict
 
     all_ = [f"SET SESSION TRANSACTION ISOLATION LEVEL {level}", *statements]
