@@ -10,8 +10,13 @@ from tests.lockcourse.publish.browser.sql_on_node import on_pglite
 
 SQLITE = pytest.param("sqlite")
 MARIADB = pytest.param("mariadb", marks=pytest.mark.needs("mariadb"))
-POSTGRES = pytest.param("postgres", marks=pytest.mark.needs("postgresql"))
-PGLITE = pytest.param("pglite", marks=pytest.mark.needs("node", "postgresql"))
+POSTGRES = pytest.param(
+    "postgres",
+    marks=[pytest.mark.needs("postgresql"), pytest.mark.stack("postgres", preferred=True)],
+)
+PGLITE = pytest.param(
+    "pglite", marks=[pytest.mark.needs("node", "postgresql"), pytest.mark.stack("pglite")]
+)
 DECLARATIONS = {"sqlite": sqlite, "mariadb": mariadb, "postgres": postgres, "pglite": postgres}
 ITEMS = (
     "CREATE TABLE item (id INT PRIMARY KEY, name TEXT, s INT, price DECIMAL(20, 2))",

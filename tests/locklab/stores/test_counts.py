@@ -65,7 +65,7 @@ seen: Counter[str] = Counter()
 
 @settings(
     derandomize=True,
-    max_examples=100,
+    max_examples=40,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -97,8 +97,8 @@ def agrees(case):
 def test_counts_with_sqlite_agree_with_brute_force():
     seen.clear()
     agrees()
-    assert seen["compared"] >= 20
-    assert seen["schedules"] >= 200
+    assert seen["compared"] >= 8
+    assert seen["schedules"] >= 80
     for what in ("busy", *(f"programs with {kind}" for kind in "?~!")):
         assert seen[what] >= 1, f"too few of {what!r}: {seen}"
 

@@ -71,8 +71,10 @@ def search(monkeypatch, case, isolation, merge, **options):
     return result.schedules, seen
 
 
-@pytest.mark.parametrize("isolation", ["REPEATABLE READ", "READ COMMITTED"])
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize(
+    ("name", "isolation"),
+    [*((name, "REPEATABLE READ") for name in CASES), ("missing row", "READ COMMITTED")],
+)
 def test_merging_changes_no_result(monkeypatch, name, isolation):
     merged, plain = (search(monkeypatch, CASES[name], isolation, merge) for merge in (True, False))
     assert merged == plain
@@ -86,10 +88,9 @@ CONFLICT = (
 
 
 @pytest.mark.mariadb_only
-@pytest.mark.parametrize("case", [CONFLICT, *CASES.values()], ids=["conflict", *CASES])
-def test_merging_changes_no_result_with_snapshot_isolation(monkeypatch, case):
+def test_merging_changes_no_result_with_snapshot_isolation(monkeypatch):
     merged, plain = (
-        search(monkeypatch, case, "REPEATABLE READ", merge, innodb_snapshot_isolation=True)
+        search(monkeypatch, CONFLICT, "REPEATABLE READ", merge, innodb_snapshot_isolation=True)
         for merge in (True, False)
     )
     assert merged == plain

@@ -66,12 +66,11 @@ pytestmark = [
     pytest.mark.parametrize(
         "product",
         [
-            pytest.param("MySQL", marks=pytest.mark.needs("mysql")),
-            pytest.param("MariaDB", marks=pytest.mark.mariadb_only),
+            pytest.param("MySQL", marks=[pytest.mark.needs("mysql"), pytest.mark.stack("MySQL")]),
+            pytest.param("MariaDB", marks=[pytest.mark.mariadb_only, pytest.mark.stack("MariaDB")]),
             pytest.param("PostgreSQL", marks=pytest.mark.needs("postgresql")),
         ],
     ),
-    pytest.mark.parametrize("level", LEVELS),
 ]
 
 
@@ -165,7 +164,7 @@ class Scenario:
         return reply if isinstance(reply, list) else []
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("name", ANOMALIES)
 def test_a_replay_matches_the_bare_server(name, product, level):
     scenario, seen = Scenario(name, product, level), []
@@ -179,8 +178,17 @@ def test_a_replay_matches_the_bare_server(name, product, level):
     assert seen[-1] == (replies, final)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", ["aborted read", "phantom", "lost update", "write skew"])
+@pytest.mark.parametrize(
+    ("name", "level"),
+    [
+        ("aborted read", "READ UNCOMMITTED"),
+        ("phantom", "READ COMMITTED"),
+        ("phantom", "REPEATABLE READ"),
+        ("lost update", "REPEATABLE READ"),
+        ("write skew", "REPEATABLE READ"),
+        ("write skew", "SERIALIZABLE"),
+    ],
+)
 def test_the_search_finds_an_anomaly_only_where_the_level_allows_it(name, product, level):
     scenario = Scenario(name, product, level)
 

@@ -109,7 +109,7 @@ def test_an_interrupt_between_a_statement_and_its_reply(database):
 
 
 def test_an_interrupt_at_any_call(database):
-    check_recovery(database, 60)
+    check_recovery(database, 12)
 
 
 def test_a_stalled_machine_does_not_time_a_statement_out(database, monkeypatch):

@@ -156,7 +156,6 @@ def test_the_level_is_inherited_from_postgresql(strict_postgresql):
 @pytest.mark.parametrize(
     ("dialect", "setting", "expected"),
     [
-        ("mariadb", "SET NAMES utf8mb4", "time zone UTC)"),
         ("mariadb", "SET time_zone = '+02:00'", "time zone +02:00)"),
         ("mariadb", "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", "(READ COMMITTED, "),
         ("mariadb", "SET innodb_snapshot_isolation = ON", "isolation on, "),

@@ -46,6 +46,13 @@ def withdraw_locked(me):
     return balance
 
 
+def lock_and_subtract(me):
+    """A holds the row in a transaction, so that all the others can wait for it."""
+    subtract = "UPDATE account SET balance = balance - 30 WHERE id = 1"
+    for sql in ("BEGIN", subtract, "COMMIT") if me.name == "A" else (subtract,):
+        me.shared.db.execute(sql)
+
+
 def outcome(resource, sql):
     """The error that a worker gets for one statement, or else the verdict."""
     errors = []

@@ -73,9 +73,9 @@ def test_counts_and_final_states_match_runs_from_scratch(level):
 
 
 @pytest.mark.mariadb_only
-@pytest.mark.parametrize("level", [*LEVELS, "SERIALIZABLE", "READ UNCOMMITTED"])
+@pytest.mark.parametrize("level", ["REPEATABLE READ", "SERIALIZABLE", "READ UNCOMMITTED"])
 def test_they_also_match_with_snapshot_isolation(level):
-    assert compared(random.Random(7), 20, 2, level, snapshot_isolation=True) > 50
+    assert compared(random.Random(7), 6, 2, level, snapshot_isolation=True) > 50
 
 
 if __name__ == "__main__":

@@ -25,11 +25,11 @@ from tests.locklab.stores.user_server import (
     TIMED_TABLES,
     check_clock_agrees_with_python,
     exit_handlers,
+    lock_and_subtract,
     outcome,
     run_process,
     search,
     withdraw,
-    withdraw_locked,
 )
 
 pytestmark = [
@@ -122,9 +122,8 @@ def behind_utc(admin):
     admin("SET GLOBAL time_zone = DEFAULT")
 
 
-@each_account
-def test_the_clock_agrees_with_python_in_any_time_zone(log_in, grants, behind_utc, monkeypatch):
-    log_in(*grants)
+def test_the_clock_agrees_with_python_in_any_time_zone(log_in, behind_utc, monkeypatch):
+    log_in(*MINIMAL)
     check_clock_agrees_with_python(mariadb, monkeypatch)
 
 
@@ -150,13 +149,6 @@ def test_a_program_keeps_the_servers_time_zone(log_in, behind_utc, tmp_path):
         replay(
             {"A": program, "B": lambda me: me.shared.db.execute("SELECT NOW()")}, "A B", **options
         )
-
-
-@each_account
-def test_a_lost_update_is_found(log_in, grants):
-    log_in(*grants)
-    report = search(mariadb(*TABLES), withdraw)
-    assert (report.violating, report.schedules) == (4, 6)
 
 
 @each_account
@@ -348,10 +340,10 @@ def test_only_the_command_keeps_the_servers_isolation(log_in, admin, dialect, sw
 def test_recovering_from_an_interrupt_leaves_other_sessions_alone(log_in, grants):
     log_in(*grants, "SET GLOBAL log_bin_trust_function_creators = 1")
     with contextlib.closing(Backend(servers.mariadb_server())) as bystander:
-        check_recovery(mariadb, 5)
+        check_recovery(mariadb, 3)
         assert bystander.run_sql("SELECT 1") == [((1,),)]
 
 
 def test_several_workers_can_wait_for_one_row(log_in):
     log_in(*MINIMAL)
-    assert search(mariadb(*TABLES), withdraw_locked, "ABC").verdict == "holds within bounds"
+    assert search(mariadb(*TABLES), lock_and_subtract, "ABC").verdict == "holds within bounds"

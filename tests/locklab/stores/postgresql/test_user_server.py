@@ -23,6 +23,7 @@ from tests.locklab.stores.user_server import (
     TABLES,
     check_clock_agrees_with_python,
     exit_handlers,
+    lock_and_subtract,
     outcome,
     run_process,
     search,
@@ -99,13 +100,19 @@ def log_in(server, admin, monkeypatch):
     assert snapshot(admin) == before
 
 
-@each_role
-def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
+@pytest.mark.parametrize(
+    ("role", "name"),
+    [
+        ("createdb", "write-skew"),
+        ("minimal", "rows-in-two-orders"),
+        ("createrole", "locked-through-a-pool"),
+    ],
+)
+def test_searches_give_the_same_results_as_on_a_private_server(log_in, role, name):
     log_in(ROLES[role])
-    for name in ("write-skew", "rows-in-two-orders", "locked-through-a-pool"):
-        case = named(name)
-        report = case.explore(case.buggy)
-        assert (report.violating, report.schedules) == case.violation_counts
+    case = named(name)
+    report = case.explore(case.buggy)
+    assert (report.violating, report.schedules) == case.violation_counts
 
 
 def test_only_several_waiters_for_one_row_make_a_pass_undecided(log_in):
@@ -122,7 +129,7 @@ def test_only_several_waiters_for_one_row_make_a_pass_undecided(log_in):
     assert search(resource, withdraw_locked).verdict == "holds within bounds"
     for_two_rows = search(resource, {"A": lock_both, "B": lock_own, "C": lock_own}, "ABC")
     assert for_two_rows.verdict == "holds within bounds"
-    assert f"Unset {servers.URL}" in search(resource, withdraw_locked, "ABC").undecided
+    assert f"Unset {servers.URL}" in search(resource, lock_and_subtract, "ABC").undecided
 
 
 def test_waiters_for_one_unique_key_race_too(log_in):
@@ -217,7 +224,6 @@ def test_a_python_worker_cannot_reach_outside(log_in, role):
         assert error in outcome(postgres(*TABLES), sql)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("role", ["superuser", "createdb"])
 def test_an_external_program_cannot_reach_outside(log_in, role):
     log_in(ROLES[role])
@@ -321,8 +327,7 @@ def test_copy_and_functions_are_confined(log_in, role):
             load(script)
 
 
-@pytest.mark.parametrize("role", ["superuser", "minimal"])
-def test_the_clock_agrees_with_python_in_any_time_zone(log_in, role, monkeypatch):
+def test_the_clock_agrees_with_python_in_any_time_zone(log_in, monkeypatch):
     monkeypatch.setenv("PGTZ", "America/New_York")  # like a server's default, for every connection
-    log_in(ROLES[role])
+    log_in(ROLES["superuser"])
     check_clock_agrees_with_python(postgres, monkeypatch)

@@ -104,12 +104,14 @@ def sell_if_first(me, cache):
 
 
 @pytest.mark.parametrize(
-    "route",
+    ("check", "route"),
     [
-        limited(10, sell),
-        pytest.param(sell_after_a_check, marks=pytest.mark.slow),
-        pytest.param(sell_if_first, marks=pytest.mark.slow),
+        (RedisCache, limited(10, sell)),
+        pytest.param(DatabaseCache, limited(10, sell), marks=pytest.mark.slow),
+        pytest.param(RedisCache, sell_after_a_check, marks=pytest.mark.slow),
+        pytest.param(RedisCache, sell_if_first, marks=pytest.mark.slow),
     ],
+    indirect=["check"],
 )
 def test_another_count_passes_with_the_printed_option(check, route):
     doubt = check(route, accept=()).leading_doubt
@@ -125,6 +127,7 @@ def sell_into_a_cart(me, cache):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("check", [RedisCache], indirect=True)
 def test_one_report_has_the_options_for_a_count_and_for_a_row(check):
     route = limited(10, sell_into_a_cart)
     options = dismissals(check(route, accept=()).doubts)
