@@ -20,14 +20,18 @@ from tests.lockcourse.checklist.recipes.paths import STACK_FACTS, paths
 from tests.lockcourse.checklist.recipes.test_watch import watch_faults
 from tests.lockcourse.checklist.test_comments import comment_faults
 from tests.lockcourse.checklist.test_messenger_listener import LISTENER
-from tests.lockcourse.checklist.test_other_databases import FRAMEWORKS, is_for_another_database
+from tests.lockcourse.checklist.test_other_databases import is_for_another_database
 from tests.lockcourse.checklist.test_record_layout import FOLD, MANUAL, rendered, section
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("cached_listings")]
 
-#: Each framework has texts of its own. The other databases change a few of them.
+#: Each framework has texts of its own. Another language or database changes only a few.
 STACKS = [
-    *((framework, "mysql") for framework in FRAMEWORKS),
+    *product(["laravel", "symfony", "django"], ["mysql"]),
+    *(
+        pytest.param(one, "mysql", marks=pytest.mark.stack(one))
+        for one in ("php", "python", "other")
+    ),
     *(
         pytest.param(*stack, marks=pytest.mark.stack(*stack))
         for stack in [
@@ -74,7 +78,7 @@ def results(request: pytest.FixtureRequest) -> Results:
 
 
 @pytest.mark.parametrize("framework, database", STACKS)
-def test_a_first_screen_is_complete_and_says_nothing_twice(
+def test_a_result_is_complete_and_fits_the_stack(
     results: Results, framework: str, database: str
 ) -> None:
     stack = {"stack_framework": framework, "stack_database": database}
@@ -86,6 +90,9 @@ def test_a_first_screen_is_complete_and_says_nothing_twice(
         assert list(faults(view)) == [], path
         assert list(comment_faults(view)) == [], path
         assert list(watch_faults(view, stack)) == [], path
+    for path, view in views if database == "mysql" else ():
+        bullets = [*view["steps"], *view["notes"], *view["limits"], *view["lead"]["steps"]]
+        assert list(filter(is_for_another_database, bullets)) == [], path
 
 
 def test_the_stack_is_asked_wherever_it_changes_the_advice(results: Results) -> None:
@@ -100,14 +107,6 @@ def test_a_rule_that_a_fix_replaces_is_not_offered(results: Results) -> None:
         case = results.view(path)["case"]
         assert set(case["replaces"]) <= set(catalogue().recipes) - {case["recipe"]}
         assert not {one["recipe"] for one in case["related"]} & set(case["replaces"])
-
-
-def test_no_result_for_mysql_has_a_bullet_for_another_database(results: Results) -> None:
-    bullets = set()
-    for path, framework in product(results.paths, FRAMEWORKS):
-        view = results.view(path | {"stack_framework": framework})
-        bullets |= {*view["steps"], *view["notes"], *view["limits"], *view["lead"]["steps"]}
-    assert set(filter(is_for_another_database, bullets)) == set()
 
 
 def test_the_complete_code_has_the_messenger_listener_if_the_first_screen_names_it(

@@ -294,8 +294,9 @@ def test_out_of_order_patterns_need_the_right_direction_and_a_known_order():
     ],
 )
 def test_every_route_has_code_for_its_stack(database):
+    routes = {(use.code, use.variant, use.loser): use for use in MODEL.uses["main"]}
     results = {}
-    for use, framework in zip(MODEL.uses["main"], cycle(["php", "laravel", "python"])):
+    for use, framework in zip(routes.values(), cycle(["php", "laravel", "python"])):
         stack = {"stack_database": database, "stack_framework": framework}
         one = recommend({key: values[0] for key, values in use.when.items()} | stack)
         results[one.pattern, one.variant, one.companions, one.loser, framework] = one
