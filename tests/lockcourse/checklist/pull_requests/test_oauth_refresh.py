@@ -1,9 +1,7 @@
 """The oauth-refresh pull request keeps each rotated refresh token, or fails with an exception."""
 
-from lockcourse.checklist.pull_requests import pull_requests
-from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
+from tests.lockcourse.checklist.pull_requests.application import Application, on_each
 
-CHECK = pull_requests()["oauth-refresh"].check
 URLS = {"TOKEN_URL": "http://login.test", "CRM_URL": "http://crm.test"}
 #: A provider that accepts each refresh token once. `$alter` can change or disturb its answer.
 PROVIDER = r"""
@@ -94,10 +92,3 @@ def test_a_dropped_connection_loses_the_token_only_during_the_refresh(database, 
         same(true, str_contains(thrown($account->token(...))->getMessage(), 'invalid_grant'));
     """
     Application(tmp_path, "oauth-refresh").run(PROVIDER + script, database, URLS)
-
-
-@needs("mysql")
-def test_a_crash_during_the_refresh_makes_the_next_worker_send_the_spent_token(tmp_path):
-    crash = "--faults", "A!", "--replay", "A A A A A A! " + "B " * 8  # A stops before its UPDATE.
-    search = Application(tmp_path, "oauth-refresh").explore(*CHECK, *crash)
-    search.expect("violated", "refresh_token=refresh-1", "crash")

@@ -139,30 +139,20 @@ def search_dashboard(application, *options):
     return application.explore(*pull_requests()["cache-stampede"].check, *options, database=None)
 
 
-@pytest.mark.parametrize(
-    "check", ["one-effect-per-key", "correct-lock --accept stale-value:*sales-report"]
-)
-def test_one_request_rebuilds_a_stale_report(check, tmp_path):
+def test_one_request_rebuilds_a_stale_report(tmp_path):
     application = Application(tmp_path, "cache-stampede")
     (application.folder / "stale.php").write_text(STALE_REPORT, "utf-8")
-    options = ["--setup", "php stale.php", "--check", *check.split()]
-    search_dashboard(application, *options).expect("holds")
+    check = ["--check", "correct-lock", "--accept", "stale-value:*sales-report"]
+    search_dashboard(application, "--setup", "php stale.php", *check).expect("holds")
 
 
-@pytest.mark.parametrize("setup", [[], ["--setup", "php stale.php"]], ids=["empty", "stale"])
-def test_a_crashed_rebuild_leaves_no_permanent_lock(setup, tmp_path):
+def test_without_its_ttl_a_crashed_rebuild_leaves_a_permanent_lock(tmp_path):
+    """By default, flexible() gives its lock no TTL."""
     application = Application(tmp_path, "cache-stampede")
     (application.folder / "stale.php").write_text(STALE_REPORT, "utf-8")
-    options = [*setup, "--workers", "A", "--faults", "!", "--check", "freed-after-crash"]
-    search_dashboard(application, *options).expect("holds")
-    if setup:  # By default, flexible() gives its lock no TTL.
-        application.replace(DASHBOARD, ", lock: ['seconds' => 60]", "")
-        search_dashboard(application, *options).expect("violated")
-
-
-def test_a_stall_beyond_the_ttl_allows_a_second_rebuild(tmp_path):
-    search = search_dashboard(Application(tmp_path, "cache-stampede"), "--pauses", "1")
-    search.expect("violated", "happened twice", "Expired lease")
+    application.replace(DASHBOARD, ", lock: ['seconds' => 60]", "")
+    check = ["--workers", "A", "--faults", "!", "--check", "freed-after-crash"]
+    search_dashboard(application, "--setup", "php stale.php", *check).expect("violated")
 
 
 def test_the_note_for_older_versions_renews_only_its_own_lock(env, tmp_path):

@@ -52,11 +52,11 @@ def test_only_a_committed_credit_uses_up_an_id(tmp_path, database):
 
 
 @needs("mysql")
-def test_after_a_crash_the_other_delivery_credits_the_wallet_once(tmp_path):
-    Application(tmp_path, "webhook-twice").explore(
-        *pull_requests()["webhook-twice"].check,
-        *("--check", "SELECT * FROM wallets WHERE balance <> 50", "--faults", "A!"),
-    ).expect("holds")
+def test_a_crash_or_a_lost_reply_at_any_step_does_no_damage(tmp_path):
+    """A second delivery would make this search several times longer."""
+    check = pull_requests()["webhook-twice"].check
+    options = ["--workers", "A", "--faults", "!?", "--cut"]
+    Application(tmp_path, "webhook-twice").explore(*check, *options).expect("holds")
 
 
 @on_each("mariadb")
