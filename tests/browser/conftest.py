@@ -203,13 +203,6 @@ def browser() -> Iterator[Browser]:
             yield browser
 
 
-@pytest.fixture(scope="package")
-def shared_page(browser: Browser) -> Iterator[Page]:
-    """A tab for tests that reset it themselves, because a new one has to compile every script."""
-    with browser.new_page(permissions=["clipboard-read", "clipboard-write"]) as page:
-        yield page
-
-
 @pytest.fixture(scope="session")
 def book(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The website's folder. Only the bug class F04 is playable; the others keep their text."""

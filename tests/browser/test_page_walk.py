@@ -6,23 +6,23 @@ the actions that led to it.
 
 import random
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl
 
 import pytest
-from playwright.sync_api import Browser, Page
+from playwright.sync_api import Page
 
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.review.result import overrules_result
-from lockcourse.publish.site.build_site import decision
+from tests.browser import test_decision_page
 from tests.browser.test_saved_data import HIDE
 from tests.lockcourse.checklist.views import result_view
 
 pytestmark = pytest.mark.browser
+visit = test_decision_page.visit
 
 SITUATIONS = ("lock_expires_mid_job", "same_job_twice_at_once", "last_item_oversold")
 STACKS = {"stack_framework": ("laravel", "symfony"), "stack_database": ("mysql", "postgresql")}
@@ -268,19 +268,11 @@ class Walk:
                 assert not overrules_result(review, answers_of(rule), lock)
 
 
-@pytest.fixture
-def blank_page(browser: Browser) -> Iterator[Page]:
-    with browser.new_page() as page:
-        yield page
-
-
-def test_no_action_loses_or_contradicts_an_input(blank_page: Page, tmp_path: Path) -> None:
-    page, errors = blank_page, []
+def test_no_action_loses_or_contradicts_an_input(visit: Callable[..., Page]) -> None:
+    page, errors = visit(), []
     page.on("pageerror", lambda error: errors.append(str(error)))
     page.on("console", lambda message: message.type == "error" and errors.append(message.text))
     page.add_init_script(HIDE + HELPERS)
-    (path := tmp_path / "decide.html").write_text(decision(), "utf-8")
-    page.goto(path.as_uri())
     walk = Walk(page, random.Random(SEED))
     walk.reload()
     try:

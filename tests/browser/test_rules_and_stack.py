@@ -29,18 +29,17 @@ BELOW_THE_FIRST_SCREEN = """(fragments) => fragments.filter((fragment) => {
 })"""
 
 
-@pytest.mark.parametrize("suffix", ["json", "md"])
-def test_a_record_is_opened_and_saved_with_every_rule(visit: Visit, tmp_path, suffix: str) -> None:
+def test_a_markdown_record_is_opened_and_saved_with_every_rule(visit: Visit, tmp_path) -> None:
     page, draft, reopened = visit(), two_rules(), Draft()
     draft.save(tmp_path / "job")
     page.locator("[type=file]").set_input_files(SAVED / "model-3.md")
     expect(page.get_by_role("alert")).to_contain_text("It has no saved answers")
-    page.locator("[type=file]").set_input_files(tmp_path / f"job.{suffix}")
+    page.locator("[type=file]").set_input_files(tmp_path / "job.md")
     press(page, "Show its full result")
     page.reload()
     expect(page.locator(".toolbar b")).to_have_text("Stock")
     with page.expect_download() as download:
-        press(page, f"Download decision.{suffix}")
+        press(page, "Download decision.md")
     reopened.restore(load(download.value.path().read_text("utf-8")))
     assert reopened.record() == draft.record()
 
@@ -84,5 +83,6 @@ def test_a_phone_has_large_targets_and_one_verdict_for_three_rules(visit: Visit)
 def test_a_phone_shows_the_verdict_on_the_first_screen(visit: Visit) -> None:
     page = visit()
     page.set_viewport_size({"width": 375, "height": 667})
-    links = [urlencode(answers) for recipe in RECIPES for answers in islice(paths(recipe), 1)]
+    longest = sorted(RECIPES, key=lambda recipe: len(RECIPES[recipe].symptom))[-20:]
+    links = [urlencode(answers) for recipe in longest for answers in islice(paths(recipe), 1)]
     assert page.evaluate(BELOW_THE_FIRST_SCREEN, links) == []

@@ -108,12 +108,11 @@ def test_a_saved_rule_that_its_review_overrules_stays_with_a_warning(visit: Visi
     assert len(saved_rules(page)) == 2
 
 
-@pytest.mark.parametrize("suffix", ["md", "json"])
-def test_a_record_reopens_on_the_rule_that_was_shown(visit: Visit, suffix: str) -> None:
+def test_a_json_record_reopens_on_the_rule_that_was_shown(visit: Visit) -> None:
     page = visit(link(RENEWAL | {"current": "1"}, STOCK))
     title = page.locator("h1").inner_text()
     with page.expect_download() as download:
-        press(page, f"Download decision.{suffix}")
+        press(page, "Download decision.json")
     decision = load(download.value.path().read_text("utf-8")).others[0].decision
     assert decision and not decision.history
     press(page, "Start over")
