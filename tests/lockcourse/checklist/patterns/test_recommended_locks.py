@@ -18,6 +18,14 @@ from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
 LOCKS = [name for name in code_ids() if "correct-lock" in load_text(name).verify.options]
 STORES = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
 STUB = "--http API_URL=reply.json"
+#: The Django code of the locks that have it in a recipe, instead of a listing.
+DJANGO_SNIPPETS = {
+    fix.code: snippet
+    for recipe in catalogue().recipes.values()
+    for fix in recipe.fixes
+    for snippet in fix.snippets
+    if "correct-lock" in snippet.command and snippet.syntax == "python"
+}
 
 
 @pytest.fixture
@@ -63,13 +71,17 @@ def verify_listing(shop, pattern, variant, stack, edit=str):
     return verify(shop, printed.text, printed.command(language), *setup)
 
 
-def needs_for(stack):
-    return needs("django" if base_language(stack) == "python" else None)
+def verify_django_snippet(shop, snippet):
+    call = "build_report = fetch\nreport = sales_report()\nprint('labkit: returned', report)"
+    (shop.folder / "worker.py").write_text(script(snippet.source, "django", call))
+    # Even without a pause, the waiting worker's attempts take a minute or two.
+    return verify(shop, snippet.verify, snippet.command, "--pauses", "0")
 
 
 def marks(stack, preferred="php"):
     """Plain PHP starts fastest, and tests/lock_contract runs each lock in every language."""
-    return [needs_for(stack), pytest.mark.stack(stack, preferred=stack == preferred)]
+    django = "django" if base_language(stack) == "python" else None
+    return [needs(django), pytest.mark.stack(stack, preferred=stack == preferred)]
 
 
 @pytest.mark.parametrize(
@@ -78,43 +90,42 @@ def marks(stack, preferred="php"):
         pytest.param(name, variant, stack, marks=marks(stack))
         for name in LOCKS
         for variant in load_text(name).variants
-        for stack in languages(name)
+        for stack in [*languages(name), *(["django"] if name in DJANGO_SNIPPETS else [])]
     ],
 )
 def test_a_listing_holds(shop, pattern, variant, stack):
-    verify_listing(shop, pattern, variant, stack).expect("holds", "API_URL/")
+    if stack in languages(pattern):
+        search = verify_listing(shop, pattern, variant, stack)
+    else:
+        search = verify_django_snippet(shop, DJANGO_SNIPPETS[pattern])
+    search.expect("holds", "API_URL/")
 
 
 def checked_source(snippet):
     return snippet.source.partition("// Anywhere else")[0]
 
 
-def distinct_snippets():
+def laravel_snippets():
     """The snippets with a lock, leaving out those that differ from another only in comments."""
     runs = {
         (snippet.command, re.sub(r"// .*|\s", "", checked_source(snippet))): pytest.param(
-            snippet, id=f"{recipe.id}-{n}", marks=needs_for(*snippet.when["framework"])
+            snippet, id=f"{recipe.id}-{n}"
         )
         for recipe in catalogue().recipes.values()
         for n, fix in enumerate(recipe.fixes)
         for snippet in fix.snippets
-        if "correct-lock" in snippet.command
+        if "correct-lock" in snippet.command and snippet not in DJANGO_SNIPPETS.values()
     }
     return list(runs.values())
 
 
-@pytest.mark.parametrize("snippet", distinct_snippets())
+@needs()
+@pytest.mark.parametrize("snippet", laravel_snippets())
 def test_a_snippet_holds(shop, snippet):
-    if snippet.syntax == "python":
-        call = "build_report = fetch\nreport = sales_report()\nprint('labkit: returned', report)"
-        (shop.folder / "worker.py").write_text(script(snippet.source, "django", call))
-        options = ["--pauses", "0"]  # With a pause, a waiting Python worker takes a minute.
-    else:
-        template = WORKERS["console"]["schedule" if "schedule:run" in snippet.command else "job"]
-        console = template.replace("SNIPPET", checked_source(snippet))
-        (shop.folder / "routes/console.php").write_text(console)
-        options = []
-    verify(shop, snippet.verify, snippet.command, *options).expect("holds", "API_URL/")
+    template = WORKERS["console"]["schedule" if "schedule:run" in snippet.command else "job"]
+    console = template.replace("SNIPPET", checked_source(snippet))
+    (shop.folder / "routes/console.php").write_text(console)
+    verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
 
 
 @needs()
