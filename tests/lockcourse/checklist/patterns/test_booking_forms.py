@@ -9,7 +9,7 @@ import pytest
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES, base_language
 from lockcourse.checklist.code.rendering import render
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    in_each_language,
+    in_laravel_and_another,
     requirements,
     scenario,
 )
@@ -27,7 +27,7 @@ each_listing = pytest.mark.parametrize("pattern", LISTINGS)
 each_stack = pytest.mark.parametrize(
     "framework, database",
     [
-        pytest.param(framework, database, marks=in_each_language(framework, database))
+        pytest.param(framework, database, marks=in_laravel_and_another(framework, database))
         for framework in LANGUAGES
         for database in DATABASES
     ],

@@ -3,7 +3,7 @@
 import pytest
 
 from lockcourse.checklist.code.folders import code_ids
-from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language, stacks
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_laravel_and_another, stacks
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 
@@ -178,7 +178,7 @@ CHECKS = {
 @pytest.mark.parametrize(
     "pattern, check, language, database",
     [
-        pytest.param(pattern, CHECKS[pattern], *stack, marks=in_each_language(*stack))
+        pytest.param(pattern, CHECKS[pattern], *stack, marks=in_laravel_and_another(*stack))
         for pattern in code_ids()
         if pattern in CHECKS
         for stack in stacks(pattern)

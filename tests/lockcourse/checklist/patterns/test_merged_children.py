@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import DATABASES, LANGUAGES
-from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_laravel_and_another
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
@@ -73,7 +73,7 @@ def children(database: str) -> list[Child]:
 
 def on(languages: tuple[str, ...], databases: tuple[str, ...]) -> Any:
     stacks = [(language, database) for language in languages for database in databases]
-    runs = [pytest.param(*one, marks=in_each_language(*one)) for one in stacks]
+    runs = [pytest.param(*one, marks=in_laravel_and_another(*one)) for one in stacks]
     return pytest.mark.parametrize("language, database", runs)
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
-from tests.lockcourse.checklist.patterns.harness.catalogue import in_each_language
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_laravel_and_another
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.scenario import Case
 from tests.lockcourse.checklist.patterns.test_once_only_writes import WRITES
@@ -22,7 +22,7 @@ MAIL = "INSERT INTO mails VALUES (1)"
 
 def on(languages: tuple[str, ...], databases: tuple[str, ...]) -> pytest.MarkDecorator:
     stacks = [
-        pytest.param(*stack, marks=in_each_language(*stack))
+        pytest.param(*stack, marks=in_laravel_and_another(*stack))
         for stack in ((language, database) for language in languages for database in databases)
     ]
     return pytest.mark.parametrize("language, database", stacks)

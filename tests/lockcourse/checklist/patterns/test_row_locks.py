@@ -7,7 +7,7 @@ import pytest
 
 from lockcourse.checklist.code.rendering import render
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    in_each_language,
+    in_laravel_and_another,
     scenario,
     stacks,
 )
@@ -40,7 +40,7 @@ function controller(\PDO $db, int|array $ids): void
 @pytest.mark.parametrize("variant", ["any_change", "several_rows"])
 @pytest.mark.parametrize(
     "language, database",
-    [pytest.param(*stack, marks=in_each_language(*stack)) for stack in stacks(PATTERN)],
+    [pytest.param(*stack, marks=in_laravel_and_another(*stack)) for stack in stacks(PATTERN)],
 )
 def test_the_readers_change_is_not_lost(language, database, variant):
     function, ids, work = "change_team", 1, WORK[language]

@@ -79,6 +79,16 @@ def in_each_language(language, database):
     ]
 
 
+def in_laravel_and_another(language, database):
+    """The marks of a test that `--full` runs on Laravel with MySQL, and on one other stack.
+
+    Code without a database is quick, so it runs in each language.
+    """
+    if (language, database) == ("laravel", "mysql") or not database:
+        return requirements(language, database)
+    return in_one_language(language, database)
+
+
 def in_one_language(language, database):
     """The marks of a test that `--full` runs on one stack."""
     return [*requirements(language, database), pytest.mark.stack(language, database)]
@@ -96,4 +106,4 @@ def is_first_of_its_kind(pattern, case):
 
 def stack_parameters(pattern):
     """Return the values for `parametrize("language, database", ...)`."""
-    return [pytest.param(*stack, marks=in_each_language(*stack)) for stack in stacks(pattern)]
+    return [pytest.param(*stack, marks=in_laravel_and_another(*stack)) for stack in stacks(pattern)]

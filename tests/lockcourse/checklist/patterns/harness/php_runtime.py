@@ -61,6 +61,8 @@ class PhpRuntime:
         self.lab = lab
         self.worker = None
         self.connected = False
+        #: Whether the driver waits for a new worker, so that another test can use it.
+        self.is_idle = True
         self.objects = []
         php = [lab.php] if lab.php else lean_php()
         self.command = (*php, *opcache_options(), *ARGUMENTS, lab.language)
@@ -107,6 +109,7 @@ class PhpRuntime:
 
     def connect(self):
         if not self.connected:
+            self.is_idle = False
             redis = self.lab.redis_settings
             db = self.lab.db
             pdo = db and [*db.pdo, db.session_setup]
@@ -158,10 +161,12 @@ class PhpRuntime:
         if self.connected:
             self.connected = False
             self._request("crash")
+            self.is_idle = True
 
     def close(self):
-        if self.connected and self.worker and self.worker.done:
+        if self.worker and self.worker.done:
             self.disconnect()
+        if self.is_idle:
             IDLE_DRIVERS[self.command].append(self.process)
-        else:  # After a failure, the driver's state is unknown.
+        else:  # It stopped in the middle of a request.
             self.process.communicate(timeout=30)
