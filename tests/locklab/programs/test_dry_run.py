@@ -75,10 +75,10 @@ def test_the_time_limit_stops_the_workers_before_their_first_command(dry_run):
 
 
 def test_a_worker_that_never_ends(dry_run):
-    code, text = dry_run("while (true) { $redis->get('job'); }", RACY, "--moves=100")
+    code, text = dry_run("while (true) { $redis->get('job'); }", RACY)
     assert code == 3
-    assert "Worker A had not finished after 100 steps" in text
-    assert "... 70 steps (add --trace" in text
+    assert "Worker A had not finished after 1,000 steps" in text
+    assert "... 970 steps (add --trace" in text
 
 
 def test_invariants_and_stubs_that_the_workers_do_not_exercise(dry_run, tmp_path):
