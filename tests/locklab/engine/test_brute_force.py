@@ -246,7 +246,7 @@ fault_cases = st.fixed_dictionaries(
 
 @settings(
     derandomize=True,
-    max_examples=95,
+    max_examples=250,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -333,7 +333,7 @@ def test_all_kinds_of_fault_at_once_agree_with_brute_force():
 
 @settings(
     derandomize=True,
-    max_examples=70,
+    max_examples=250,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -386,7 +386,7 @@ def threads(draw):
 
 @settings(
     derandomize=True,
-    max_examples=115,
+    max_examples=300,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -433,7 +433,7 @@ tasking = st.one_of(
 
 @settings(
     derandomize=True,
-    max_examples=95,
+    max_examples=200,
     deadline=None,
     database=None,
     phases=[Phase.generate],
