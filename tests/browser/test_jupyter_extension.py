@@ -22,7 +22,7 @@ LAPTOP = {"width": 1366, "height": 768}
 OPEN = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
 CLOSE_ALL = """async () => {
     for (const widget of [...jupyterapp.shell.widgets("main")]) widget.context && widget.dispose();
-    await jupyterapp.commands.execute("apputils:dismiss-notification", {id: ""});
+    await jupyterapp.commands.execute("apputils:dismiss-notification");  // without an ID, all
 }"""
 NOTE = "To continue, choose Run > Run All Cells."
 FOLDED = {"jupyter": {"source_hidden": True}}
