@@ -46,7 +46,7 @@ def test_a_random_token_is_renamed_in_the_trace_but_not_for_the_program(php, tok
 
 def test_the_same_token_has_the_same_name_in_every_run(php):
     worker = php(LOCK % "bin2hex(random_bytes(16))")
-    first, second = (explore(worker, check=only_the_owner_releases, first=True) for _ in range(2))
+    first, second = (explore(worker, check=only_the_owner_releases, pauses=2) for _ in range(2))
     assert first == second
     assert str(first.counterexample.schedule) == "A A A t B A"
     assert first.counterexample.trace.steps[0].command == "SET lock token-A-1 px 100 nx"

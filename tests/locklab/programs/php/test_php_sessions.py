@@ -1,10 +1,12 @@
 """A new PHP file session is private and is removed, but a shared one prevents "holds"."""
 
+import subprocess
+import sys
+
 import pytest
 
 from locklab import process, replay
 from locklab.programs.isolation import seccomp
-from tests.locklab.programs.test_page import typed  # noqa: F401 (a fixture)
 
 pytestmark = [
     pytest.mark.needs("php"),
@@ -24,22 +26,19 @@ RESUME = "ini_set('session.use_strict_mode', '1'); if ($id = $redis->get('id')) 
 PUBLISH = "$redis->set('id', session_id());"
 
 
-@pytest.fixture
-def explore(typed, tmp_path):  # noqa: F811
-    def run(worker, *options, setup=SAVE):
-        (tmp_path / "sessions").mkdir(exist_ok=True)
-        (tmp_path / "worker.php").write_text(HEADER + worker + COUNT)
-        (tmp_path / "setup.php").write_text(HEADER + setup)
-        programs = "--setup", f"php {tmp_path}/setup.php", f"php {tmp_path}/worker.php"
-        output, code = typed(["explore", "--pauses=0", *options, *programs])
-        return code, " ".join((output.out + output.err).split())
-
-    return run
+def explore(folder, worker, *options, setup=SAVE):
+    (folder / "sessions").mkdir(exist_ok=True)
+    (folder / "worker.php").write_text(HEADER + worker + COUNT)
+    (folder / "setup.php").write_text(HEADER + setup)
+    command = [sys.executable, "-m", "locklab", "explore", "--pauses=0", *options]
+    command += ["--setup", f"php {folder}/setup.php", f"php {folder}/worker.php"]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    return result.returncode, " ".join((result.stdout + result.stderr).split())
 
 
 @pytest.mark.parametrize("seed", ["0", "none"])
-def test_new_sessions_pass_and_are_removed(tmp_path, seed, explore):
-    code, report = explore("session_start(); session_regenerate_id();", "--seed", seed)
+def test_new_sessions_pass_and_are_removed(tmp_path, seed):
+    code, report = explore(tmp_path, "session_start(); session_regenerate_id();", "--seed", seed)
     assert code == 0, report
     assert not list(tmp_path.glob("sessions/*"))
 
@@ -53,8 +52,8 @@ def test_new_sessions_pass_and_are_removed(tmp_path, seed, explore):
     ],
     ids=["fixed ID", "ID from the setup", "ID from a worker"],
 )
-def test_a_shared_session_is_undecided(tmp_path, setup, worker, remaining, explore):
-    code, report = explore(worker, "--json", setup=setup)
+def test_a_shared_session_is_undecided(tmp_path, setup, worker, remaining):
+    code, report = explore(tmp_path, worker, "--json", setup=setup)
     assert code != 0
     assert "shared_file" in report
     assert len(list(tmp_path.glob("sessions/*"))) == remaining
@@ -67,10 +66,10 @@ def test_programs_with_the_same_seed_get_different_ids(tmp_path):
         assert "A returned" in str(replay(worker, "A B"))
 
 
-def test_leftover_files_are_kept_and_the_error_names_the_option(tmp_path, explore):
+def test_leftover_files_are_kept_and_the_error_names_the_option(tmp_path):
     leave = "for ($i = 0; $i < 4; $i++) touch(session_save_path() . '/' . session_create_id());"
-    explore("", "--ignore-file", f"{tmp_path}/sessions/*", setup=leave + "exit(1);")
+    explore(tmp_path, "", "--ignore-file", f"{tmp_path}/sessions/*", setup=leave + "exit(1);")
     for path in list(tmp_path.glob("sessions/*")):
         path.rename(path.with_name(f"sess_{path.name}"))
-    assert "use --seed none" in explore("")[1]
+    assert "use --seed none" in explore(tmp_path, "")[1]
     assert len(list(tmp_path.glob("sessions/*"))) == 4
