@@ -31,10 +31,7 @@ RUN_FIRST = (
     "tests/notebooks/test_execution.py",
 )
 #: The tests in these files share no fixture, so any process can take the next one. They run last.
-DIVISIBLE = (
-    "tests/saved/test_notebooks.py",
-    "tests/lockcourse/checklist/patterns/test_scenarios.py",
-)
+DIVISIBLE = ("tests/lockcourse/checklist/patterns/test_scenarios.py",)
 
 
 def pytest_configure() -> None:

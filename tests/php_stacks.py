@@ -6,12 +6,18 @@ need "current-php" start `current_php()`, which is Debian testing's, with the ne
 PATH: on Debian 12, it has phpredis 5 and Laravel 8.
 """
 
+import atexit
+import functools
 import os
 import re
+import shlex
+import shutil
+import tempfile
 from pathlib import Path
 
 import pytest
 
+from locklab.programs.php.php_settings import CACHE_NAME
 from tests.requirements import php_of
 from tests.tiers import needs_of
 
@@ -38,6 +44,33 @@ def lean_php_ini() -> str:
     lines = (current_php().parents[1] / "php.ini").read_text("utf-8").splitlines(keepends=True)
     unused = {f"extension={name}.so" for name in UNUSED_PHP_EXTENSIONS}
     return "".join(line for line in lines if line.strip() not in unused)
+
+
+@functools.cache
+def caching_php() -> Path:
+    """Return a folder with a current `php` that compiles each of the framework's files only once.
+
+    A check starts PHP a dozen times, and its own cache lasts for only one search. The tests' own
+    files are left out, because they may change within a second.
+    """
+    folder = Path(tempfile.mkdtemp(prefix="locklab-php-"))
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    (folder / CACHE_NAME).mkdir()
+    (folder / "excluded").write_text(f"{tempfile.gettempdir()}/\n", "utf-8")
+    (folder / "php.ini").write_text(lean_php_ini(), "utf-8")
+    settings = {
+        "enable_cli": 1,
+        "file_cache": folder / CACHE_NAME,
+        "file_cache_only": 1,
+        "file_update_protection": 0,
+        "blacklist_filename": folder / "excluded",
+        "optimization_level": 0,
+    }
+    options = [f"-dopcache.{name}={value}" for name, value in settings.items()]
+    command = shlex.join([str(current_php()), "-c", str(folder / "php.ini"), *options])
+    (folder / "php").write_text(f'#!/bin/sh\nexec {command} "$@"\n', "utf-8")
+    (folder / "php").chmod(0o755)
+    return folder
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from locklab import process
-from tests.php_stacks import current_php
+from tests.php_stacks import caching_php
 from tests.tiers import needs_of
 
 PRELUDE = """<?php
@@ -38,7 +38,7 @@ def quickest_php_start(request, quick_php_start, monkeypatch):
 @pytest.fixture
 def current_php_on_path(monkeypatch):
     """Make `php` mean the current PHP. The test must be marked as needing "current-php"."""
-    monkeypatch.setenv("PATH", str(current_php().parent), prepend=os.pathsep)
+    monkeypatch.setenv("PATH", str(caching_php()), prepend=os.pathsep)
 
 
 @pytest.fixture
