@@ -23,7 +23,6 @@ import subprocess
 import sys
 import time
 import urllib.request
-import uuid
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -34,15 +33,13 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from lockcourse.command.checkup import chromium
 from lockcourse.workbook import opening
-from tests.browser import helpers, website
+from tests.browser import website
 from tests.browser.firefox import Firefox, firefox
 from tests.lockcourse.workbook.outputs import strip_outputs
 from tests.project.source import ROOT
 from tests.requirements import firefox_path
 
 TOKEN = "only-for-the-tests"
-SHARED = "shared.ipynb"
-SCREEN = {"width": 1280, "height": 720}
 TALLEST = 16_000  # pixels; Chromium draws no taller picture
 SECONDS = 300  # generous timeout for a busy machine
 QUIET = ["--disable-quic", "--disable-background-networking", "--disable-component-update"]
@@ -66,11 +63,6 @@ CELLS = """() => jupyterapp.shell.currentWidget.content.widgets
     }))"""
 
 
-REPLACE_CELLS = """cells => {
-    const {sharedModel} = jupyterapp.shell.currentWidget.model;
-    sharedModel.insertCells(0, cells);
-    sharedModel.deleteCellRange(cells.length, sharedModel.cells.length);
-}"""
 USE_THEME = "theme => jupyterapp.commands.execute('apputils:change-theme', {theme})"
 
 expect.set_options(timeout=1000 * SECONDS)
@@ -95,9 +87,6 @@ class OpenNotebook:
         """Every code cell: its `count` and the `errors` among its outputs."""
         return self.page.evaluate(CELLS)
 
-    def replace_cells(self, cells: list[dict]) -> None:
-        self.page.evaluate(REPLACE_CELLS, [cell | {"id": uuid.uuid4().hex} for cell in cells])
-
     def run_all(self) -> None:
         """Run every cell and wait until the last has ended, or one has failed."""
         self.page.evaluate(RUN_ALL)
@@ -116,10 +105,9 @@ class OpenNotebook:
         ]
 
     def use_dark_theme(self, dark: bool = True) -> None:
-        themed = self.page.locator(f"body[data-jp-theme-light={str(not dark).lower()}]")
-        if not themed.count():
-            self.page.evaluate(USE_THEME, f"JupyterLab {'Dark' if dark else 'Light'}")
-            themed.wait_for(state="attached")
+        self.page.evaluate(USE_THEME, f"JupyterLab {'Dark' if dark else 'Light'}")
+        light = f"body[data-jp-theme-light={str(not dark).lower()}]"
+        self.page.locator(light).wait_for(state="attached")
 
     def show_all(self) -> None:
         """Make the page as high as its notebook, so that JupyterLab draws every cell."""
@@ -158,7 +146,7 @@ class Server:
     """A JupyterLab server on a folder of its own, with settings of its own."""
 
     def __init__(self, folder: Path, port: int) -> None:
-        self.root = folder / "root"
+        self.root, self.settings = folder / "root", folder / "settings"
         self.address = f"http://127.0.0.1:{port}"
         self._opened = 0
 
@@ -171,6 +159,11 @@ class Server:
         page = f"/lab/workspaces/w{self._opened}/tree/w{self._opened}/notebooks/{name}"
         return f"{self.address}{page}?reset&token={TOKEN}"
 
+    def forget_theme(self) -> None:
+        """A page that has chosen the dark one has chosen it for all that come after it."""
+        file = self.settings / "@jupyterlab/apputils-extension/themes.jupyterlab-settings"
+        file.unlink(missing_ok=True)
+
     def ask(self, path: str, method: str = "GET") -> object:
         """One request to the server's own interface."""
         request = urllib.request.Request(
@@ -180,10 +173,8 @@ class Server:
             return json.loads(response.read() or "null")
 
     def end_kernels(self) -> None:
-        """End all but that of `shared_notebook`."""
         for session in self.ask("/api/sessions"):
-            if session["name"] != SHARED:
-                self.ask(f"/api/sessions/{session['id']}", "DELETE")
+            self.ask(f"/api/sessions/{session['id']}", "DELETE")
 
 
 def chromium_for_tests() -> str:
@@ -192,9 +183,9 @@ def chromium_for_tests() -> str:
     return chosen or shutil.which("chromium-headless-shell") or chromium()
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
-    """Chromium. Playwright runs an event loop in this thread, which would break other tests."""
+    """Chromium. Playwright runs an event loop in this thread, so it must not outlive the module."""
     path = chromium_for_tests()
     as_root = hasattr(os, "geteuid") and os.geteuid() == 0
     with sync_playwright() as playwright:
@@ -323,38 +314,27 @@ def answers(server: Server) -> bool:
         return False
 
 
-@pytest.fixture(scope="package")
-def shared_notebook(
-    lab_server: Server, browser: Browser, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[OpenNotebook]:
-    """One tab and one kernel, because JupyterLab and labkit each take seconds to load."""
-    chosen = os.environ.get("LABKIT_SCREENSHOTS")
+@pytest.fixture
+def open_notebook(lab_server: Server, browser: Browser) -> Iterator[Callable[..., OpenNotebook]]:
+    """Open a notebook as a reader gets it, by its name or its path, and run it to the end."""
+    chosen, contexts = os.environ.get("LABKIT_SCREENSHOTS"), []
     pictures = Path(chosen) if chosen else None
     if pictures:
         pictures.mkdir(parents=True, exist_ok=True)
-    first = helpers.notebook(tmp_path_factory.mktemp("shared"), "import labkit")
-    with browser.new_context(viewport=SCREEN) as context:
-        context.set_default_timeout(1000 * SECONDS)
-        opened = OpenNotebook(context.new_page(), pictures)
-        opened.page.goto(lab_server.add(first.read_text("utf-8"), SHARED))
-        opened.page.wait_for_function(READY)
-        yield opened
-
-
-@pytest.fixture
-def open_notebook(shared_notebook: OpenNotebook) -> Iterator[Callable[..., OpenNotebook]]:
-    """Show the cells of a notebook, given by its name or its path, and run them to the end."""
-    opened = shared_notebook
 
     def open_one(notebook: str | Path) -> OpenNotebook:
-        content = strip_outputs((ROOT / "notebooks" / notebook).read_text("utf-8"))
-        opened.replace_cells(json.loads(content)["cells"])
+        path = ROOT / "notebooks" / notebook
+        lab_server.forget_theme()
+        context = browser.new_context(viewport={"width": 1280, "height": 720})
+        contexts.append(context)
+        context.set_default_timeout(1000 * SECONDS)
+        opened = OpenNotebook(context.new_page(), pictures)
+        opened.page.goto(lab_server.add(strip_outputs(path.read_text("utf-8")), path.name))
+        opened.page.wait_for_function(READY)
         opened.run_all()
         return opened
 
     yield open_one
-    opened.replace_cells([{"cell_type": "raw", "source": "", "metadata": {}}])
-    opened.use_dark_theme(False)
-    opened.page.set_viewport_size(SCREEN)
-    opened.page.evaluate("localStorage.clear()")
-    opened.page_errors.clear()
+    for context in contexts:
+        context.close()
+    lab_server.end_kernels()

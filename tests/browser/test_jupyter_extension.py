@@ -18,14 +18,7 @@ from tests.project.source import ROOT
 pytestmark = pytest.mark.browser
 
 PANEL = "jupyterapp.shell.currentWidget"
-LAPTOP = {"width": 1366, "height": 768}
-OPEN = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
-CLOSE_ALL = """async () => {
-    for (const widget of [...jupyterapp.shell.widgets("main")]) widget.context && widget.dispose();
-    await jupyterapp.commands.execute("apputils:dismiss-notification");  // without an ID, all
-}"""
 NOTE = "To continue, choose Run > Run All Cells."
-FOLDED = {"jupyter": {"source_hidden": True}}
 PROSE = "A paragraph.\n\n" * 40
 CHART = """
 from matplotlib.figure import Figure
@@ -41,7 +34,6 @@ SLOW_REQUESTS = """() => {
         const end = performance.now() + 300;
         while (performance.now() < end);
     };
-    window.restoreSpeed = () => { WebSocket.prototype.send = send; };
 }"""
 TIMELINE = """
 def count(me):
@@ -69,41 +61,11 @@ def server(request, program):
     server.end_kernels()
 
 
-@pytest.fixture(scope="module")
-def context(browser):
-    with browser.new_context(viewport=LAPTOP) as context:
-        context.set_default_timeout(1000 * SECONDS)
-        yield context
-
-
 @pytest.fixture
-def page(context, server):
-    """JupyterLab takes seconds to load, so its tab stays open for the next test."""
-    page = context.pages[0] if context.pages else context.new_page()
-    if not page.url.startswith(server.address):
-        page.goto("about:blank")
-    yield page
-    for other in context.pages[1:]:
-        other.close()
-    page.unroute_all()
-    if is_lab(page):
-        page.evaluate(CLOSE_ALL)
-        page.set_viewport_size(LAPTOP)
-    else:
-        page.close()
-
-
-def is_lab(page):
-    return "/lab/" in page.url
-
-
-def reopen(page):
-    if is_lab(page):
-        path = page.evaluate(f"{PANEL}.context.path")
-        page.evaluate(CLOSE_ALL)
-        page.evaluate(OPEN, path)
-    else:
-        page.reload()
+def page(browser, server):
+    with browser.new_context(viewport={"width": 1366, "height": 768}) as context:
+        context.set_default_timeout(1000 * SECONDS)
+        yield context.new_page()
 
 
 @pytest.fixture
@@ -119,12 +81,8 @@ def open_chapter(page, server, program, clone):
         for folder in ("notebooks", "my-notebooks"):
             content = new_notebook(cells=list(cells), metadata=METADATA)
             nbformat.write(content, clone / folder / "01.ipynb")
-        path = f"{clone.name}/my-notebooks/01.ipynb"
-        if is_lab(page):
-            page.evaluate(OPEN, path)
-        else:
-            view = f"lab/workspaces/{clone.name}/tree" if program == "lab_server" else "notebooks"
-            page.goto(f"{server.address}/{view}/{path}?token={TOKEN}")
+        view = f"lab/workspaces/{clone.name}/tree" if program == "lab_server" else "notebooks"
+        page.goto(f"{server.address}/{view}/{clone.name}/my-notebooks/01.ipynb?token={TOKEN}")
         page.wait_for_function(READY)
 
     return open_with
@@ -139,7 +97,7 @@ def saved_widget():
 def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapter):
     verdict = "display('top'); print('line\\n' * 80)"
     prose = [new_markdown_cell("A paragraph.\n\n" * 15), new_markdown_cell(PROSE)]
-    challenge = new_code_cell(STEPPER, metadata=FOLDED)
+    challenge = new_code_cell(STEPPER, metadata={"jupyter": {"source_hidden": True}})
     open_chapter(prose[0], challenge, new_code_cell(verdict), prose[1])
     page.get_by_role("paragraph").first.click()
     for _ in range(2):
@@ -255,21 +213,12 @@ def test_a_reset_shows_in_the_open_notebook_but_keeps_unsaved_edits(page, open_c
     assert not file.with_name("01.old-4.ipynb").exists()
 
 
-def test_a_restart_shows_a_widgets_fallback_and_keeps_the_win_and_the_language(
-    page, open_chapter, clone
-):
+def test_a_win_and_the_language_survive_a_restart(page, open_chapter, clone):
     (clone / "my-notebooks" / RECORD).touch()
     hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
     ids = ("setup", "no-lock", "naive-lock", "challenge-naive")
-    source = "\n".join(cell.source for cell in hour.cells if cell.id in ids)
-    open_chapter(saved_widget(), new_code_cell(source, metadata=FOLDED))
-    page.get_by_text("Run the notebook to vote.").wait_for()
+    open_chapter(new_code_cell("\n".join(cell.source for cell in hour.cells if cell.id in ids)))
     page.evaluate(RUN_ALL)
-    page.get_by_role("button", name="Show PHP").wait_for()
-    page.wait_for_function(READY)
-    expect(page.get_by_text(NOTE)).to_have_count(0)
-    page.evaluate(f"{PANEL}.context.save()")
-    reopen(page)  # The kernel still has the widget.
     page.get_by_role("button", name="Show PHP").click()
     expect(page.get_by_role("button", name="Show Python")).to_be_visible()
     page.get_by_label("Schedule", exact=True).fill("A B " * 5)
@@ -278,8 +227,6 @@ def test_a_restart_shows_a_widgets_fallback_and_keeps_the_win_and_the_language(
 
     page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
     expect(page.get_by_text(NOTE)).to_contain_text("Solved before")
-    expect(page.get_by_text("Error displaying widget")).to_have_count(0)
-    assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted")
     page.wait_for_function(READY)
     page.evaluate(RUN_ALL)
     expect(page.get_by_role("button", name="Show Python")).to_be_visible()
@@ -291,7 +238,8 @@ def test_running_a_cell_saves_the_open_php_file(page, open_chapter, clone):
     file.parent.mkdir()
     file.write_text("saved")
     open_chapter(new_code_cell("print('Graded', open('php/01.php').read())  # labkit"))
-    page.evaluate(OPEN, f"{clone.name}/my-notebooks/php/01.php")
+    open_file = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
+    page.evaluate(open_file, f"{clone.name}/my-notebooks/php/01.php")
     editor = page.locator(".jp-FileEditor .cm-content")
     expect(editor).to_have_text("saved")
     editor.fill("edited")
@@ -314,7 +262,8 @@ def long_chapter(last="print('The last output')"):
     return [new_code_cell(tall), *map(new_markdown_cell, texts), *map(new_code_cell, (tall, last))]
 
 
-def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chapter):
+@pytest.mark.parametrize("label", ["Run All Cells", "Restart Kernel and Run All Cells"])
+def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chapter, label):
     cells = long_chapter("1 / 0")
     cells[1].id = "before-the-place"
     open_chapter(*cells)
@@ -322,7 +271,7 @@ def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chap
     place.click()
     place.evaluate("node => node.scrollIntoView({block: 'center'})")
     top = place.bounding_box()["y"]
-    run_from_the_menu(page, "Restart Kernel and Run All Cells")
+    run_from_the_menu(page, label)
     page.get_by_role("alert").get_by_text("A cell failed with ZeroDivisionError.").wait_for()
     page.wait_for_function(
         f"node => Math.abs(node.getBoundingClientRect().y - {top}) < 3", arg=place.element_handle()
@@ -341,7 +290,7 @@ def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chap
     }}""",
         polling=200,
     )
-    reopen(page)
+    page.reload()
     expect(page.locator(".jp-Cell.jp-mod-active")).to_contain_text("A paragraph.")
     expect(page.locator(".jp-Cell.jp-mod-active")).to_be_in_viewport()
 
@@ -353,7 +302,6 @@ def check_that_an_error_stops_cells_that_reach_the_kernel_late(page):
     run_from_the_menu(page)
     notices = page.get_by_role("alert")
     expect(notices).to_contain_text(["SyntaxError, so the cells below it did not run"])
-    page.evaluate("restoreSpeed()")
     assert [bool(cell["count"]) for cell in page.evaluate(CELLS)] == [True, False, False]
     expect(page.get_by_text("[*]")).to_have_count(0)
     expect(page.locator(".jp-Notebook-ExecutionIndicator")).to_have_attribute("data-status", "idle")
@@ -380,6 +328,18 @@ def test_run_all_holds_a_growing_output_and_withdraws_its_notice(page, open_chap
     expect(notice).to_have_count(0)
 
 
+def test_a_failure_in_a_folded_answer_can_be_shown(page, open_chapter):
+    cells = [
+        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
+        new_code_cell("1 / 0"),
+        new_markdown_cell(f"The walk-through.\n\n{END}"),
+    ]
+    open_chapter(*nbformat.from_dict(fold_answers(cells)))
+    run_from_the_menu(page)
+    page.get_by_role("button", name="Show the cell").click()
+    expect(page.get_by_text("division by zero")).to_be_in_viewport()
+
+
 def test_run_all_stays_at_the_top_until_the_reader_scrolls(page, open_chapter):
     open_chapter(*long_chapter())
     run_from_the_menu(page)
@@ -390,6 +350,31 @@ def test_run_all_stays_at_the_top_until_the_reader_scrolls(page, open_chapter):
     page.mouse.wheel(0, 2000)
     expect(first).not_to_be_in_viewport()
     expect(page.get_by_text("A cell failed")).to_have_count(0)
+
+
+def test_an_error_in_the_extension_does_not_stop_run_all(page, open_chapter):
+    open_chapter(*long_chapter())
+    page.evaluate("() => { Array.prototype.findLast = () => { throw new Error('broken'); }; }")
+    with page.expect_console_message(lambda message: "extension failed" in message.text):
+        page.evaluate(RUN_ALL)
+    page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
+
+
+@pytest.fixture
+def run_from_the_hour(page, open_chapter):
+    """Join the hour's setup and these cells into one folded cell, and run it with Shift+Enter."""
+
+    def run(*ids):
+        hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
+        source = "\n".join(cell.source for cell in hour.cells if cell.id in ("setup", *ids))
+        code = new_code_cell(source, metadata={"jupyter": {"source_hidden": True}})
+        open_chapter(new_markdown_cell("A paragraph.\n\n" * 9), code, new_markdown_cell(PROSE))
+        page.get_by_role("paragraph").first.click()
+        for _ in range(2):
+            page.keyboard.press("Shift+Enter")
+        expect(page.locator(".jp-OutputArea svg[role=img]")).to_be_in_viewport(ratio=0.99)
+
+    return run
 
 
 def test_shift_enter_shows_tall_code_before_running_it(page, open_chapter):
@@ -405,16 +390,17 @@ def test_shift_enter_shows_tall_code_before_running_it(page, open_chapter):
     expect(page.get_by_text("It is 42")).to_be_in_viewport()
 
 
-def test_the_lease_picture_follows_a_held_slider_and_stays_in_view(page, open_chapter):
-    hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
-    source = "\n".join(cell.source for cell in hour.cells if cell.id in ("setup", "sliders"))
-    code = new_code_cell(source, metadata=FOLDED)
-    open_chapter(new_markdown_cell("A paragraph.\n\n" * 9), code, new_markdown_cell(PROSE))
-    page.get_by_role("paragraph").first.click()
-    for _ in range(2):
-        page.keyboard.press("Shift+Enter")
+def test_the_decisive_step_of_a_won_challenge_is_in_view(page, run_from_the_hour):
+    run_from_the_hour("no-lock", "naive-lock", "challenge-naive")
+    page.get_by_label("Schedule", exact=True).fill("A B " * 5)
+    page.keyboard.press("Enter")
+    page.get_by_text("That took 10 steps").wait_for()
+    expect(page.locator("svg text", has_text="overwrites A's write")).to_be_in_viewport(ratio=0.99)
+
+
+def test_the_lease_picture_follows_a_slider_that_is_still_held(page, run_from_the_hour):
+    run_from_the_hour("sliders")
     picture = page.locator(".ll-lease svg[role=img]")
-    expect(picture).to_be_in_viewport(ratio=0.99)
     before = picture.text_content()
     handle = page.get_by_role("slider").first
     handle.hover()
@@ -424,19 +410,19 @@ def test_the_lease_picture_follows_a_held_slider_and_stays_in_view(page, open_ch
     expect(picture).not_to_have_text(before)
     page.mouse.up()
 
+
+def test_the_lease_sliders_stay_in_view_with_four_workers(page, run_from_the_hour):
+    run_from_the_hour("sliders")
     page.get_by_role("slider").nth(3).press("End")
     page.locator("p", has_text="4 workers each added").wait_for()
     expect(page.locator(".ll-lease")).to_be_in_viewport(ratio=0.98)
 
 
-def test_an_answered_prediction_unfolds_its_conclusion_and_its_described_pictures(
-    page, open_chapter
-):
+def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapter):
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
         new_code_cell(TIMELINE),
-        new_code_cell(CHART),
-        new_markdown_cell(f"The walk-through.\n\n{END}\n\nSo 70 is left.\n\n## Next"),
+        new_markdown_cell(f"The walk-through.\n\n{END}"),
         new_markdown_cell("The definition."),
     ]
     open_chapter(*nbformat.from_dict(fold_answers(cells)))
@@ -444,19 +430,28 @@ def test_an_answered_prediction_unfolds_its_conclusion_and_its_described_picture
     page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
     paragraphs = page.get_by_role("paragraph")
     expect(paragraphs.filter(has_text="The definition.")).to_be_visible()
-    conclusion = paragraphs.filter(has_text="So 70 is left.")
+    expect(paragraphs.filter(has_text="The walk-through.")).to_be_hidden()
+
+    page.get_by_text("2 cells hidden").click()
+    output = page.locator(".jp-RenderedSVG")
+    expect(output.get_by_role("img", name="A runs INCRBY count")).to_be_visible()
+    assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
+
+
+def test_the_conclusion_of_a_prediction_appears_when_the_reader_answers(page, open_chapter):
+    cells = [
+        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
+        new_markdown_cell(f"The walk-through.\n\n{END}\n\nSo 70 is left.\n\n## Next"),
+    ]
+    open_chapter(*nbformat.from_dict(fold_answers(cells)))
+    page.evaluate(RUN_ALL)
+    conclusion = page.get_by_role("paragraph").filter(has_text="So 70 is left.")
     page.get_by_role("radio", name="70").check()
     assert not conclusion.is_visible()
-
-    page.set_viewport_size(LAPTOP | {"height": 2000})
     button = page.get_by_role("button", name="Check my answer")
     expect(button).to_be_enabled()  # The kernel enables it, and press() does not wait for that.
     button.press("Enter")
     expect(conclusion).to_be_visible()
-    expect(page.get_by_role("img", name="18 lost locks")).to_be_visible()
-    output = page.locator(".jp-RenderedSVG").first
-    expect(output.get_by_role("img", name="A runs INCRBY count")).to_be_visible()
-    assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
 
 
 def test_the_php_scripts_of_chapter_09_are_highlighted_as_php(page, open_chapter):
@@ -470,10 +465,16 @@ def test_the_php_scripts_of_chapter_09_are_highlighted_as_php(page, open_chapter
     expect(keywords).to_have_count(3, timeout=20_000)
 
 
+def test_a_chart_is_described_by_its_data(page, open_chapter):
+    open_chapter(new_code_cell(CHART))
+    page.evaluate(RUN_ALL)
+    page.get_by_role("img", name="18 lost locks").wait_for()
+
+
 def test_shift_enter_leaves_an_answer_folded_but_runs_it(page, open_chapter):
     cells = [
         new_markdown_cell("The start."),
-        new_code_cell("import labkit  # labkit.predict()"),
+        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
         new_code_cell("print('It is', 7 * 10)"),
         new_markdown_cell(f"The walk-through.\n\n{END}"),
         new_markdown_cell("The definition."),
@@ -495,6 +496,26 @@ def test_shift_enter_leaves_an_answer_folded_but_runs_it(page, open_chapter):
     expect(active).to_contain_text("7 * 10")
 
 
+def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, open_chapter):
+    note, button = page.get_by_text(NOTE), page.get_by_role("button", name="A: GET")
+    open_chapter(saved_widget(), new_code_cell(STEPPER))
+    page.get_by_text("Run the notebook to vote.").wait_for()
+    page.evaluate(RUN_ALL)
+    button.wait_for()
+    page.wait_for_function(READY)
+    expect(note).to_have_count(0)
+    page.evaluate(f"{PANEL}.context.save()")
+    page.reload()
+    button.click()
+    page.get_by_role("button", name="A: SET").wait_for()
+
+    page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
+    note.wait_for()
+    expect(page.get_by_text("Possible next steps")).to_be_visible()
+    expect(page.get_by_text("Error displaying widget")).to_have_count(0)
+    assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted")
+
+
 @pytest.mark.parametrize("program", ["lab_server"])  # Jupyter Notebook links to the raw file
 def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, open_chapter):
     section = "## Laravel's `Cache` locks\n\n[chapter 01](../notebooks/01.ipynb)"
@@ -505,7 +526,32 @@ def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, ope
     assert "/my-notebooks/01.ipynb" in page.get_by_text("chapter 01").get_attribute("href")
 
 
-def test_run_all_continues_after_an_error_in_a_folded_answer_which_can_be_shown(page, open_chapter):
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "await context.ready;",
+        "const plugin =",
+        "improveShiftEnter(app);",
+        "const { dirty }",
+    ],
+)
+def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter, statement):
+    def break_extension(route):
+        failure = "window.failed = true; throw new Error('broken');"
+        response = route.fetch()
+        route.fulfill(
+            response=response, body=response.text().replace(statement, failure + statement)
+        )
+
+    page.route("**/workbook.js*", break_extension)
+    open_chapter(new_code_cell("print('labkit', 6 * 7)"))
+    page.wait_for_function("window.failed")
+    page.evaluate(RUN_ALL)
+    page.get_by_text("labkit 42").wait_for()
+    expect(page.get_by_role("dialog")).to_have_count(0)
+
+
+def test_run_all_continues_after_an_error_in_a_folded_answer(page, open_chapter):
     cells = [
         new_code_cell("import labkit  # predict()"),
         new_code_cell("1 / 0"),
@@ -513,12 +559,9 @@ def test_run_all_continues_after_an_error_in_a_folded_answer_which_can_be_shown(
         new_code_cell("print('It is', 6 * 7)"),
     ]
     open_chapter(*map(nbformat.from_dict, fold_answers(cells)))
-    run_from_the_menu(page)
+    page.evaluate(RUN_ALL)
     page.get_by_text("It is 42").wait_for()
-    error = page.get_by_text("division by zero")
-    expect(error).to_be_hidden()
-    page.get_by_role("button", name="Show the cell").click()
-    expect(error).to_be_in_viewport()
+    expect(page.get_by_text("ZeroDivisionError").first).not_to_be_visible()
 
 
 def test_a_link_to_a_former_section_shows_its_anchor(page, open_chapter, clone):
@@ -526,7 +569,7 @@ def test_a_link_to_a_former_section_shows_its_anchor(page, open_chapter, clone):
     target = new_notebook(cells=[new_markdown_cell(text) for text in cells], metadata=METADATA)
     nbformat.write(target, clone / "my-notebooks" / "02.ipynb")
     open_chapter(new_markdown_cell("[The old link](02.ipynb#Former-section)"))
-    if not is_lab(page):  # Notebook opens each file in a tab of its own.
+    if "/lab/" not in page.url:  # Notebook opens each file in a tab of its own.
         page.goto(page.url.partition("01.ipynb")[0] + "02.ipynb#Former-section")
     else:
         page.get_by_role("link", name="The old link").click()
@@ -539,24 +582,3 @@ def test_the_recorded_challenge_opens_in_a_tab_where_it_can_be_won(page, open_ch
     with page.context.expect_page() as opened:
         page.locator("a[href*='/files/']", has_text="Play").click()
     win_the_voucher(opened.value)
-
-
-def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter):
-    def break_extension(route):
-        statement = "followFile(panel, app).catch(warn);"
-        failure = "window.failed = true; throw new Error('broken');"
-        response = route.fetch()
-        route.fulfill(response=response, body=response.text().replace(statement, failure))
-
-    page.goto("about:blank")
-    page.route("**/workbook.js*", break_extension)
-    try:
-        open_chapter(*long_chapter())
-        page.wait_for_function("window.failed")
-        page.evaluate("() => { Array.prototype.findLast = () => { throw new Error('broken'); }; }")
-        with page.expect_console_message(lambda message: "extension failed" in message.text):
-            page.evaluate(RUN_ALL)
-        page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
-        expect(page.get_by_role("dialog")).to_have_count(0)
-    finally:
-        page.goto("about:blank")

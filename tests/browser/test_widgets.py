@@ -13,6 +13,7 @@ CELLS = (
     "from lockcourse.bugs import named\nfrom labkit import be_the_scheduler\n"
     "be_the_scheduler(named('late-delete'), schedule='AAtBA')",
     "from labkit import predict\npredict('Who is inside?', ['A', 'B'], answer='A')",
+    "from labkit import checklist\nchecklist()",
 )
 OUTPUTS = ".jp-OutputArea-output"
 
@@ -53,6 +54,7 @@ def test_widgets_are_keyboard_operable_and_accessible(open_notebook, tmp_path):
     answer_the_quiz(page)
     choose_a_ttl(page)
     opened.screenshot("widgets")
+    assert complaints(page, OUTPUTS) == []
     opened.use_dark_theme()
     assert complaints(page, OUTPUTS) == []
     assert opened.page_errors == [] and opened.requests_elsewhere() == []

@@ -37,17 +37,17 @@ def test_php(): ...
 def test_wine(): ...
 
 @pytest.mark.slow
-@pytest.mark.parametrize("listing", ["debit", "mysql"])
 @pytest.mark.parametrize("database", [
     pytest.param("mysql", marks=pytest.mark.stack("mysql", preferred=True)),
     pytest.param("sqlite", marks=pytest.mark.stack("sqlite")),
     "unmarked",
 ])
+@pytest.mark.parametrize("listing", ["debit", "mysql"])
 def test_on(listing, database): ...
 """
-ON_MYSQL = {"on[mysql-debit]", "on[mysql-mysql]"}
-ON_SQLITE = {"on[sqlite-debit]", "on[sqlite-mysql]"}
-IN_FULL = {"quick", "slow", "php", "on[unmarked-debit]", "on[unmarked-mysql]", *ON_MYSQL}
+ON_MYSQL = {"on[debit-mysql]", "on[mysql-mysql]"}
+ON_SQLITE = {"on[debit-sqlite]", "on[mysql-sqlite]"}
+IN_FULL = {"quick", "slow", "php", "on[debit-unmarked]", "on[mysql-unmarked]", *ON_MYSQL}
 
 
 def collect(*options, **settings):

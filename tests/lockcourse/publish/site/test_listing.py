@@ -69,7 +69,7 @@ def imported_names():
         for name, value in vars(module).items()
         if not name.startswith("__")
         and not isinstance(value, str | int | float)
-        and not (inspect.isfunction(value) and value.__module__.startswith("lockcourse."))
+        and not (inspect.isfunction(value) and value.__module__.startswith("lockcourse.bugs."))
     }
 
 
