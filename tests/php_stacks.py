@@ -57,8 +57,9 @@ def caching_php() -> Path:
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     (folder / CACHE_NAME).mkdir()
     (folder / "excluded").write_text(f"{tempfile.gettempdir()}/\n", "utf-8")
-    # Laravel's file storage needs fileinfo.
-    (folder / "php.ini").write_text(f"{lean_php_ini()}extension=fileinfo.so\n", "utf-8")
+    # Laravel's file storage needs fileinfo, and Symfony's console needs intl to print an error.
+    extensions = "extension=fileinfo.so\nextension=intl.so\n"
+    (folder / "php.ini").write_text(lean_php_ini() + extensions, "utf-8")
     settings = {
         "enable_cli": 1,
         "file_cache": folder / CACHE_NAME,
