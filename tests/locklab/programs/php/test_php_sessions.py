@@ -20,7 +20,7 @@ ini_set('session.gc_probability', '0');
 $redis = new Redis();
 $redis->connect(getenv('REDIS_SOCKET'));
 """
-COUNT = "$redis->incr('n'); $redis->incr('n'); $redis->incr('m');"
+COUNT = "$redis->incr('n');"
 SAVE = "session_start(); $_SESSION['user'] = 1; session_write_close();"
 RESUME = "ini_set('session.use_strict_mode', '1'); if ($id = $redis->get('id')) session_id($id);"
 PUBLISH = "$redis->set('id', session_id());"
@@ -53,7 +53,7 @@ def test_new_sessions_pass_and_are_removed(tmp_path, seed):
     ids=["fixed ID", "ID from the setup", "ID from a worker"],
 )
 def test_a_shared_session_is_undecided(tmp_path, setup, worker, remaining):
-    code, report = explore(tmp_path, worker, "--json", setup=setup)
+    code, report = explore(tmp_path, worker, "--json", "--first", setup=setup)
     assert code != 0
     assert "shared_file" in report
     assert len(list(tmp_path.glob("sessions/*"))) == remaining
@@ -61,7 +61,7 @@ def test_a_shared_session_is_undecided(tmp_path, setup, worker, remaining):
 
 def test_programs_with_the_same_seed_get_different_ids(tmp_path):
     (tmp_path / "sessions").mkdir()
-    (tmp_path / "worker.php").write_text(HEADER + SAVE + "$redis->incr('n');")
+    (tmp_path / "worker.php").write_text(HEADER + SAVE + COUNT)
     for worker in [process(["php", str(tmp_path / "worker.php")]) for _ in range(5)]:
         assert "A returned" in str(replay(worker, "A B"))
 

@@ -101,6 +101,11 @@ DOUBLE_CLICK = "AB=GET /form"
 EACH_CLICK_COUNTS = "--accept=repeat:/add"
 LOCKED = "return locked(add(...)) ?: back()->with('error', 'Please wait.');"
 ATOMIC = "Redis::incrby('total', 10); return 'Added';"
+NO_SESSION = "'session.driver' => 'array',"
+#: Arguments of `check` for an application without a session, which has no form to fetch.
+NO_FORM = {"before": "", "requests": ("GET /add",)}
+#: What stays shared is decided before the search.
+NO_SEARCH = "--moves=1"
 
 
 @pytest.fixture
@@ -239,6 +244,12 @@ def test_a_lost_update_is_blamed_on_the_applications_data(laravel, check):
     assert check().startswith("FAILED: laravel-database-total is 10")
 
 
+def test_the_headline_names_the_data_although_the_session_differs_too(laravel, check):
+    spend = "Redis::incrby('total', session()->pull('coupon') ? 10 : 0);"
+    laravel(f"{spend} return back()->with('total', Redis::get('total'));")
+    assert check(before=DOUBLE_CLICK).startswith("FAILED: laravel-database-total is 20")
+
+
 def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel, check):
     laravel(LOCKED, limit="60,1")
     report = check(OPTION, pauses=1)
@@ -253,6 +264,13 @@ def test_a_read_and_a_write_under_a_lease_fail_with_a_pause(laravel, check):
 def test_a_loser_that_does_not_say_so_is_not_excused(laravel, loser, check):
     laravel(f"return locked(add(...)) ?: {loser};")
     assert "Reason: work_missing" in check(OPTION)
+
+
+def test_without_the_option_missing_work_is_not_blamed_on_the_middleware_alone(laravel, check):
+    laravel("return locked(add(...)) ?: back()->with('status', 'Added.');")
+    report = check()
+    assert "Reason: work_missing" in report, report
+    assert "total" in report.partition("Data that differs:")[2].partition("Data that agrees")[0]
 
 
 def test_a_loser_may_not_spend_what_is_in_its_session(laravel, check):
@@ -294,13 +312,13 @@ def test_a_flash_that_the_other_request_reads_stays_in_the_search(laravel, check
 
 
 def test_a_limit_that_is_reached_stays_in_the_search(laravel, check):
-    laravel(ATOMIC, limit="1,1")
-    assert check().startswith("FAILED")
+    laravel(ATOMIC, limit="1,1", settings=NO_SESSION)
+    assert check(**NO_FORM).startswith("FAILED")
 
 
 def test_the_option_says_why_a_limit_stays(laravel, check):
-    laravel(ATOMIC, limit="1,1")
-    report = check(OPTION)
+    laravel(ATOMIC, limit="1,1", settings=NO_SESSION)
+    report = check(OPTION, **NO_FORM)
     assert report.startswith("FAILED") and "because B reaches its limit" in report, report
 
 
@@ -309,9 +327,9 @@ def test_the_option_says_why_a_limit_stays(laravel, check):
 )
 def test_the_applications_own_limiter_still_fails(laravel, store, check):
     route = "abort_if(RateLimiter::tooManyAttempts('texts', 1), 429); RateLimiter::hit('texts');"
-    laravel(f"{route} {ATOMIC}", limit="60,1", store=store)
+    laravel(f"{route} {ATOMIC}", limit="60,1", store=store, settings=NO_SESSION)
     database = DATABASE if store == "database" else ()
-    report = check(OPTION, *database)
+    report = check(OPTION, *database, **NO_FORM)
     assert report.startswith("FAILED") and "Still shared" not in report, report
 
 
@@ -325,7 +343,7 @@ def test_state_in_the_database_may_expire_during_a_pause(laravel, check):
 def test_a_throttle_with_short_keys_in_the_database_stays(laravel, check):
     unhashed = "Illuminate\\Routing\\Middleware\\ThrottleRequests::shouldHashKeys(false);"
     laravel(ATOMIC, "60,1", "database", settings="'cache.prefix' => '',", boot=unhashed)
-    assert "because its keys are too short" in check(OPTION, *DATABASE)
+    assert "because its keys are too short" in check(OPTION, NO_SEARCH, *DATABASE)
 
 
 @pytest.mark.needs("mariadb")
@@ -338,7 +356,7 @@ def test_a_session_that_is_also_a_lock_stays(tmp_path, monkeypatch, check):
 
 
 def test_a_request_without_middleware_costs_no_extra_runs(laravel):
-    laravel("return add();", settings="'session.driver' => 'array',")
+    laravel("return add();", settings=NO_SESSION)
     worker = request("app.php", "GET /add")
     middleware_steps = []
     worker.middleware_steps = lambda *arguments: middleware_steps.append(arguments) or {}
@@ -357,7 +375,7 @@ def test_a_request_without_middleware_costs_no_extra_runs(laravel):
 )
 def test_a_session_that_is_not_only_loaded_and_saved_stays(laravel, route, obstacle, check):
     laravel(f"{route} {ATOMIC}")
-    assert f"Still shared: the session, because {obstacle}" in check(OPTION)
+    assert f"Still shared: the session, because {obstacle}" in check(OPTION, NO_SEARCH)
 
 
 def test_a_use_of_the_session_that_only_a_race_reaches_is_a_doubt(laravel, check):
@@ -378,13 +396,12 @@ def test_the_json_of_a_lock_check_names_what_was_left_out(laravel, check):
 
 
 def test_python_has_the_same_option_and_replays_with_it(laravel):
-    laravel("return add();", limit="60,60", settings="'session.driver' => 'array',")
+    laravel("return add();", limit="60,60", settings=NO_SESSION)
     worker = request("app.php", "GET /add")
     options = {"check": serializable_outcome, "private_middleware": True}
     failure = explore(worker, pauses=0, first=True, **options)
     assert failure.verdict == VIOLATED and "private_middleware=True" in str(failure)
     schedule = failure.counterexample.schedule
     assert len(schedule) == 4 and replay(worker, schedule, **options).broken
-    # The same worker shares the throttle again in a search without the option.
-    shared = explore(worker, check=serializable_outcome, pauses=0, first=True)
-    assert len(shared.counterexample.schedule) > 4
+    # Without the option, the same worker's first step is the throttle's again.
+    assert "total" not in replay(worker, "A", partial=True).steps[0].command

@@ -26,6 +26,8 @@ register_shutdown_function(fn () => $redis->setex("session:$_COOKIE[id]", 7200, 
 $user or refuse(401);
 $started = time();
 """
+#: A request that disagrees with itself after a stall needs no rival.
+ALONE = "--workers=A"
 OWN_TIMEOUT = "$redis->incr('tries'); time() - $started < 3600 and $redis->incr('paid');"
 PRICE = "$end = $redis->get('offer'); $price = fn () => time() < $end + GRACE ? 80 : 100;"
 EMAIL = 'error_log("To: ana@example.test\\nSubject: Hello\\nMIME-Version: 1.0\\n\\nHello");'
@@ -46,12 +48,12 @@ def check(tmp_path, monkeypatch, locklab_explore):
 
 
 def test_a_request_does_not_stall_past_its_own_timeout_although_it_shows_the_date(check):
-    report = check(f"{OWN_TIMEOUT} echo date('D, j M Y, g:i a');")
+    report = check(f"{OWN_TIMEOUT} echo date('D, j M Y, g:i a');", ALONE)
     assert report.startswith("PASSED") and "stalls of over 15 min" in report, report
 
 
 def test_a_deadline_option_raises_the_limit(check):
-    assert check(OWN_TIMEOUT, "--deadline=3601000").startswith(("FAILED", "UNDECIDED"))
+    assert check(OWN_TIMEOUT, ALONE, "--deadline=3601000").startswith(("FAILED", "UNDECIDED"))
 
 
 def test_a_request_stalls_until_its_lock_of_a_day_expires(check):
@@ -61,26 +63,26 @@ def test_a_request_stalls_until_its_lock_of_a_day_expires(check):
 
 
 def test_a_user_who_is_refused_after_a_deadline_may_still_be_logged_in(check):
-    report = check("time() < $redis->get('offer') or refuse(410); $redis->incr('orders');")
+    report = check("time() < $redis->get('offer') or refuse(410); $redis->incr('orders');", ALONE)
     assert report.startswith("PASSED") and "stalls of over" not in report, report
 
 
 def test_a_deadline_that_changes_only_the_body_is_tried(check):
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
-    report = check(PRICE.replace("GRACE", "10800") + route)
+    report = check(PRICE.replace("GRACE", "10800") + route, ALONE)
     assert report.startswith("UNDECIDED") and "80 and 100" in report, report
 
 
 def test_a_price_that_ends_within_the_session_is_not_taken_for_the_time(check):
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
-    report = check(PRICE.replace("GRACE", "-86000") + route, "--deadline=401000")
+    report = check(PRICE.replace("GRACE", "-86000") + route, ALONE, "--deadline=401000")
     assert report.startswith("UNDECIDED") and "80 and 100" in report, report
 
 
 def test_a_login_that_expires_does_not_hide_a_later_deadline(check):
     token = "time() < $redis->get('seen') + 600 or refuse(401);"
     route = "$shown = $price(); $redis->incr('orders'); echo $shown, ' and ', $price();"
-    report = check(token + PRICE.replace("GRACE", "0") + route, "--pauses=3")
+    report = check(token + PRICE.replace("GRACE", "0") + route, ALONE, "--pauses=3")
     assert report.startswith(("FAILED", "UNDECIDED")) and "1 day" in report, report
 
 
