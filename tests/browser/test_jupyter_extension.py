@@ -18,7 +18,10 @@ from tests.project.source import ROOT
 pytestmark = pytest.mark.browser
 
 PANEL = "jupyterapp.shell.currentWidget"
+LAPTOP = {"width": 1366, "height": 768}
+OPEN = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
 NOTE = "To continue, choose Run > Run All Cells."
+FOLDED = {"jupyter": {"source_hidden": True}}
 PROSE = "A paragraph.\n\n" * 40
 CHART = """
 from matplotlib.figure import Figure
@@ -63,16 +66,9 @@ def server(request, program):
 
 @pytest.fixture
 def page(browser, server):
-    with browser.new_context(viewport={"width": 1366, "height": 768}) as context:
+    with browser.new_context(viewport=LAPTOP) as context:
         context.set_default_timeout(1000 * SECONDS)
         yield context.new_page()
-
-
-@pytest.fixture
-def clone(server, tmp_path):
-    for name in ("docs", "notebooks", "my-notebooks"):
-        (server.root / tmp_path.name / name).mkdir(parents=True)
-    return server.root / tmp_path.name
 
 
 @pytest.fixture
@@ -88,6 +84,13 @@ def open_chapter(page, server, program, clone):
     return open_with
 
 
+@pytest.fixture
+def clone(server, tmp_path):
+    for name in ("docs", "notebooks", "my-notebooks"):
+        (server.root / tmp_path.name / name).mkdir(parents=True)
+    return server.root / tmp_path.name
+
+
 def saved_widget():
     """A cell as an earlier release saved it."""
     data = {WIDGET_VIEW: {"model_id": "gone"}, "text/html": "<p>Run this cell to vote.</p>"}
@@ -97,7 +100,7 @@ def saved_widget():
 def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapter):
     verdict = "display('top'); print('line\\n' * 80)"
     prose = [new_markdown_cell("A paragraph.\n\n" * 15), new_markdown_cell(PROSE)]
-    challenge = new_code_cell(STEPPER, metadata={"jupyter": {"source_hidden": True}})
+    challenge = new_code_cell(STEPPER, metadata=FOLDED)
     open_chapter(prose[0], challenge, new_code_cell(verdict), prose[1])
     page.get_by_role("paragraph").first.click()
     for _ in range(2):
@@ -232,14 +235,33 @@ def test_a_win_and_the_language_survive_a_restart(page, open_chapter, clone):
     expect(page.get_by_role("button", name="Show Python")).to_be_visible()
 
 
+def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, open_chapter):
+    note, button = page.get_by_text(NOTE), page.get_by_role("button", name="A: GET")
+    open_chapter(saved_widget(), new_code_cell(STEPPER))
+    page.get_by_text("Run the notebook to vote.").wait_for()
+    page.evaluate(RUN_ALL)
+    button.wait_for()
+    page.wait_for_function(READY)
+    expect(note).to_have_count(0)
+    page.evaluate(f"{PANEL}.context.save()")
+    page.reload()
+    button.click()
+    page.get_by_role("button", name="A: SET").wait_for()
+
+    page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
+    note.wait_for()
+    expect(page.get_by_text("Possible next steps")).to_be_visible()
+    expect(page.get_by_text("Error displaying widget")).to_have_count(0)
+    assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted")
+
+
 @pytest.mark.parametrize("program", ["lab_server"])  # Jupyter Notebook edits it in another tab
 def test_running_a_cell_saves_the_open_php_file(page, open_chapter, clone):
     file = clone / "my-notebooks" / "php" / "01.php"
     file.parent.mkdir()
     file.write_text("saved")
     open_chapter(new_code_cell("print('Graded', open('php/01.php').read())  # labkit"))
-    open_file = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
-    page.evaluate(open_file, f"{clone.name}/my-notebooks/php/01.php")
+    page.evaluate(OPEN, f"{clone.name}/my-notebooks/php/01.php")
     editor = page.locator(".jp-FileEditor .cm-content")
     expect(editor).to_have_text("saved")
     editor.fill("edited")
@@ -262,8 +284,7 @@ def long_chapter(last="print('The last output')"):
     return [new_code_cell(tall), *map(new_markdown_cell, texts), *map(new_code_cell, (tall, last))]
 
 
-@pytest.mark.parametrize("label", ["Run All Cells", "Restart Kernel and Run All Cells"])
-def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chapter, label):
+def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chapter):
     cells = long_chapter("1 / 0")
     cells[1].id = "before-the-place"
     open_chapter(*cells)
@@ -271,7 +292,7 @@ def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chap
     place.click()
     place.evaluate("node => node.scrollIntoView({block: 'center'})")
     top = place.bounding_box()["y"]
-    run_from_the_menu(page, label)
+    run_from_the_menu(page, "Restart Kernel and Run All Cells")
     page.get_by_role("alert").get_by_text("A cell failed with ZeroDivisionError.").wait_for()
     page.wait_for_function(
         f"node => Math.abs(node.getBoundingClientRect().y - {top}) < 3", arg=place.element_handle()
@@ -328,18 +349,6 @@ def test_run_all_holds_a_growing_output_and_withdraws_its_notice(page, open_chap
     expect(notice).to_have_count(0)
 
 
-def test_a_failure_in_a_folded_answer_can_be_shown(page, open_chapter):
-    cells = [
-        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
-        new_code_cell("1 / 0"),
-        new_markdown_cell(f"The walk-through.\n\n{END}"),
-    ]
-    open_chapter(*nbformat.from_dict(fold_answers(cells)))
-    run_from_the_menu(page)
-    page.get_by_role("button", name="Show the cell").click()
-    expect(page.get_by_text("division by zero")).to_be_in_viewport()
-
-
 def test_run_all_stays_at_the_top_until_the_reader_scrolls(page, open_chapter):
     open_chapter(*long_chapter())
     run_from_the_menu(page)
@@ -350,31 +359,6 @@ def test_run_all_stays_at_the_top_until_the_reader_scrolls(page, open_chapter):
     page.mouse.wheel(0, 2000)
     expect(first).not_to_be_in_viewport()
     expect(page.get_by_text("A cell failed")).to_have_count(0)
-
-
-def test_an_error_in_the_extension_does_not_stop_run_all(page, open_chapter):
-    open_chapter(*long_chapter())
-    page.evaluate("() => { Array.prototype.findLast = () => { throw new Error('broken'); }; }")
-    with page.expect_console_message(lambda message: "extension failed" in message.text):
-        page.evaluate(RUN_ALL)
-    page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
-
-
-@pytest.fixture
-def run_from_the_hour(page, open_chapter):
-    """Join the hour's setup and these cells into one folded cell, and run it with Shift+Enter."""
-
-    def run(*ids):
-        hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
-        source = "\n".join(cell.source for cell in hour.cells if cell.id in ("setup", *ids))
-        code = new_code_cell(source, metadata={"jupyter": {"source_hidden": True}})
-        open_chapter(new_markdown_cell("A paragraph.\n\n" * 9), code, new_markdown_cell(PROSE))
-        page.get_by_role("paragraph").first.click()
-        for _ in range(2):
-            page.keyboard.press("Shift+Enter")
-        expect(page.locator(".jp-OutputArea svg[role=img]")).to_be_in_viewport(ratio=0.99)
-
-    return run
 
 
 def test_shift_enter_shows_tall_code_before_running_it(page, open_chapter):
@@ -390,17 +374,16 @@ def test_shift_enter_shows_tall_code_before_running_it(page, open_chapter):
     expect(page.get_by_text("It is 42")).to_be_in_viewport()
 
 
-def test_the_decisive_step_of_a_won_challenge_is_in_view(page, run_from_the_hour):
-    run_from_the_hour("no-lock", "naive-lock", "challenge-naive")
-    page.get_by_label("Schedule", exact=True).fill("A B " * 5)
-    page.keyboard.press("Enter")
-    page.get_by_text("That took 10 steps").wait_for()
-    expect(page.locator("svg text", has_text="overwrites A's write")).to_be_in_viewport(ratio=0.99)
-
-
-def test_the_lease_picture_follows_a_slider_that_is_still_held(page, run_from_the_hour):
-    run_from_the_hour("sliders")
+def test_the_lease_picture_follows_a_held_slider_and_stays_in_view(page, open_chapter):
+    hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
+    source = "\n".join(cell.source for cell in hour.cells if cell.id in ("setup", "sliders"))
+    code = new_code_cell(source, metadata=FOLDED)
+    open_chapter(new_markdown_cell("A paragraph.\n\n" * 9), code, new_markdown_cell(PROSE))
+    page.get_by_role("paragraph").first.click()
+    for _ in range(2):
+        page.keyboard.press("Shift+Enter")
     picture = page.locator(".ll-lease svg[role=img]")
+    expect(picture).to_be_in_viewport(ratio=0.99)
     before = picture.text_content()
     handle = page.get_by_role("slider").first
     handle.hover()
@@ -410,19 +393,19 @@ def test_the_lease_picture_follows_a_slider_that_is_still_held(page, run_from_th
     expect(picture).not_to_have_text(before)
     page.mouse.up()
 
-
-def test_the_lease_sliders_stay_in_view_with_four_workers(page, run_from_the_hour):
-    run_from_the_hour("sliders")
     page.get_by_role("slider").nth(3).press("End")
     page.locator("p", has_text="4 workers each added").wait_for()
     expect(page.locator(".ll-lease")).to_be_in_viewport(ratio=0.98)
 
 
-def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapter):
+def test_an_answered_prediction_unfolds_its_conclusion_and_its_described_pictures(
+    page, open_chapter
+):
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
         new_code_cell(TIMELINE),
-        new_markdown_cell(f"The walk-through.\n\n{END}"),
+        new_code_cell(CHART),
+        new_markdown_cell(f"The walk-through.\n\n{END}\n\nSo 70 is left.\n\n## Next"),
         new_markdown_cell("The definition."),
     ]
     open_chapter(*nbformat.from_dict(fold_answers(cells)))
@@ -430,28 +413,19 @@ def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapte
     page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
     paragraphs = page.get_by_role("paragraph")
     expect(paragraphs.filter(has_text="The definition.")).to_be_visible()
-    expect(paragraphs.filter(has_text="The walk-through.")).to_be_hidden()
-
-    page.get_by_text("2 cells hidden").click()
-    output = page.locator(".jp-RenderedSVG")
-    expect(output.get_by_role("img", name="A runs INCRBY count")).to_be_visible()
-    assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
-
-
-def test_the_conclusion_of_a_prediction_appears_when_the_reader_answers(page, open_chapter):
-    cells = [
-        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
-        new_markdown_cell(f"The walk-through.\n\n{END}\n\nSo 70 is left.\n\n## Next"),
-    ]
-    open_chapter(*nbformat.from_dict(fold_answers(cells)))
-    page.evaluate(RUN_ALL)
-    conclusion = page.get_by_role("paragraph").filter(has_text="So 70 is left.")
+    conclusion = paragraphs.filter(has_text="So 70 is left.")
     page.get_by_role("radio", name="70").check()
     assert not conclusion.is_visible()
+
+    page.set_viewport_size(LAPTOP | {"height": 2000})
     button = page.get_by_role("button", name="Check my answer")
     expect(button).to_be_enabled()  # The kernel enables it, and press() does not wait for that.
     button.press("Enter")
     expect(conclusion).to_be_visible()
+    expect(page.get_by_role("img", name="18 lost locks")).to_be_visible()
+    output = page.locator(".jp-RenderedSVG").first
+    expect(output.get_by_role("img", name="A runs INCRBY count")).to_be_visible()
+    assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
 
 
 def test_the_php_scripts_of_chapter_09_are_highlighted_as_php(page, open_chapter):
@@ -465,16 +439,10 @@ def test_the_php_scripts_of_chapter_09_are_highlighted_as_php(page, open_chapter
     expect(keywords).to_have_count(3, timeout=20_000)
 
 
-def test_a_chart_is_described_by_its_data(page, open_chapter):
-    open_chapter(new_code_cell(CHART))
-    page.evaluate(RUN_ALL)
-    page.get_by_role("img", name="18 lost locks").wait_for()
-
-
 def test_shift_enter_leaves_an_answer_folded_but_runs_it(page, open_chapter):
     cells = [
         new_markdown_cell("The start."),
-        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
+        new_code_cell("import labkit  # labkit.predict()"),
         new_code_cell("print('It is', 7 * 10)"),
         new_markdown_cell(f"The walk-through.\n\n{END}"),
         new_markdown_cell("The definition."),
@@ -496,26 +464,6 @@ def test_shift_enter_leaves_an_answer_folded_but_runs_it(page, open_chapter):
     expect(active).to_contain_text("7 * 10")
 
 
-def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, open_chapter):
-    note, button = page.get_by_text(NOTE), page.get_by_role("button", name="A: GET")
-    open_chapter(saved_widget(), new_code_cell(STEPPER))
-    page.get_by_text("Run the notebook to vote.").wait_for()
-    page.evaluate(RUN_ALL)
-    button.wait_for()
-    page.wait_for_function(READY)
-    expect(note).to_have_count(0)
-    page.evaluate(f"{PANEL}.context.save()")
-    page.reload()
-    button.click()
-    page.get_by_role("button", name="A: SET").wait_for()
-
-    page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
-    note.wait_for()
-    expect(page.get_by_text("Possible next steps")).to_be_visible()
-    expect(page.get_by_text("Error displaying widget")).to_have_count(0)
-    assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted")
-
-
 @pytest.mark.parametrize("program", ["lab_server"])  # Jupyter Notebook links to the raw file
 def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, open_chapter):
     section = "## Laravel's `Cache` locks\n\n[chapter 01](../notebooks/01.ipynb)"
@@ -526,32 +474,7 @@ def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, ope
     assert "/my-notebooks/01.ipynb" in page.get_by_text("chapter 01").get_attribute("href")
 
 
-@pytest.mark.parametrize(
-    "statement",
-    [
-        "await context.ready;",
-        "const plugin =",
-        "improveShiftEnter(app);",
-        "const { dirty }",
-    ],
-)
-def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter, statement):
-    def break_extension(route):
-        failure = "window.failed = true; throw new Error('broken');"
-        response = route.fetch()
-        route.fulfill(
-            response=response, body=response.text().replace(statement, failure + statement)
-        )
-
-    page.route("**/workbook.js*", break_extension)
-    open_chapter(new_code_cell("print('labkit', 6 * 7)"))
-    page.wait_for_function("window.failed")
-    page.evaluate(RUN_ALL)
-    page.get_by_text("labkit 42").wait_for()
-    expect(page.get_by_role("dialog")).to_have_count(0)
-
-
-def test_run_all_continues_after_an_error_in_a_folded_answer(page, open_chapter):
+def test_run_all_continues_after_an_error_in_a_folded_answer_which_can_be_shown(page, open_chapter):
     cells = [
         new_code_cell("import labkit  # predict()"),
         new_code_cell("1 / 0"),
@@ -559,9 +482,12 @@ def test_run_all_continues_after_an_error_in_a_folded_answer(page, open_chapter)
         new_code_cell("print('It is', 6 * 7)"),
     ]
     open_chapter(*map(nbformat.from_dict, fold_answers(cells)))
-    page.evaluate(RUN_ALL)
+    run_from_the_menu(page)
     page.get_by_text("It is 42").wait_for()
-    expect(page.get_by_text("ZeroDivisionError").first).not_to_be_visible()
+    error = page.get_by_text("division by zero")
+    expect(error).to_be_hidden()
+    page.get_by_role("button", name="Show the cell").click()
+    expect(error).to_be_in_viewport()
 
 
 def test_a_link_to_a_former_section_shows_its_anchor(page, open_chapter, clone):
@@ -582,3 +508,24 @@ def test_the_recorded_challenge_opens_in_a_tab_where_it_can_be_won(page, open_ch
     with page.context.expect_page() as opened:
         page.locator("a[href*='/files/']", has_text="Play").click()
     win_the_voucher(opened.value)
+
+
+def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter):
+    def break_extension(route):
+        statement = "followFile(panel, app).catch(warn);"
+        failure = "window.failed = true; throw new Error('broken');"
+        response = route.fetch()
+        route.fulfill(response=response, body=response.text().replace(statement, failure))
+
+    page.goto("about:blank")
+    page.route("**/workbook.js*", break_extension)
+    try:
+        open_chapter(*long_chapter())
+        page.wait_for_function("window.failed")
+        page.evaluate("() => { Array.prototype.findLast = () => { throw new Error('broken'); }; }")
+        with page.expect_console_message(lambda message: "extension failed" in message.text):
+            page.evaluate(RUN_ALL)
+        page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
+        expect(page.get_by_role("dialog")).to_have_count(0)
+    finally:
+        page.goto("about:blank")

@@ -306,8 +306,8 @@ def saved_outputs(source, definitions, outputs):
     return converted
 
 
-def test_every_runnable_cell_of_a_chapter_gives_its_saved_output(page):
-    chapter = "01"  # It uses both Redis and a database.
+@pytest.mark.parametrize("chapter", ["01", "one-hour"])  # with SQLite, and with PostgreSQL
+def test_every_runnable_cell_of_a_chapter_gives_its_saved_output(page, chapter):
     runnable = [cell for cell in code_cells(chapter) if not obstacle(*cell[:2])]
     assert runnable
     for source, definitions, outputs in reversed(runnable):  # the order must not matter
