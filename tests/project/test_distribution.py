@@ -18,7 +18,6 @@ from tests.project.source import (
     PACKAGES,
     PAGE_DATA,
     ROOT,
-    copy_page_data,
     project_files,
 )
 from tests.project.test_images import empty_environment, uv
@@ -73,7 +72,6 @@ def unpacked(tmp_path_factory) -> Path:
 @pytest.fixture(scope="module")
 def wheel(unpacked: Path, tmp_path_factory) -> Path:
     """It is built from the sdist, so it lacks whatever the sdist lacks."""
-    copy_page_data(unpacked)
     path = build(unpacked, tmp_path_factory.mktemp("dist"), "wheel")
     assert path.match("locklab-*-py3-none-any.whl")
     return path
@@ -197,10 +195,13 @@ def test_the_help_leads_to_the_installed_manual_and_skill(tool):
     assert all(path.is_file() and "site-packages" in path.parts for path in paths)
 
 
-def test_the_light_install_checks_a_record(tool):
+def test_the_light_install_checks_a_record_and_builds_the_site(tool):
     record = ROOT / "tests/lockcourse/checklist/saved/model-2.json"
     decided = tool.run("decide", "--check", str(record))
     assert "Reconciliation before retry" in decided.stdout, decided.stderr
+    written = tool.run("site", "pages", "F04")
+    assert written.returncode == 0, written.stderr
+    assert (tool.folder / "pages" / "cases" / "F04.html").exists()
 
 
 def test_every_locklab_module_imports_in_the_light_install(tool):

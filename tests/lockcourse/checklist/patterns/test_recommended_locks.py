@@ -209,8 +209,9 @@ def test_two_runs_of_a_debounced_job_do_not_overlap(shop):
 
 
 @needs("mysql")
-@pytest.mark.parametrize("name", ["cache-stampede", "lock-expires"])
-def test_a_pull_requests_lock_holds(tmp_path, name):
+def test_a_pull_requests_lock_holds(tmp_path):
+    """pull_requests/test_redis_locks.py checks the other lock, that of the cache."""
+    name = "lock-expires"
     check = tomllib.loads((PULL_REQUESTS / name / "text.toml").read_text("utf-8"))["check"]
     search = Application(tmp_path, name).explore(*check, "--check", "correct-lock", database=None)
     search.expect("holds", "keeps the workers apart")

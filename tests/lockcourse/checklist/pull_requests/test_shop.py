@@ -66,6 +66,17 @@ def search(application, name, *options):
     return application.explore(*pull_requests()[name].check, *options)
 
 
+@needs("mysql")
+@pytest.mark.parametrize(
+    "name", ["find-or-create", "last-item", "overlapping-bookings", "invoice-numbers"]
+)
+def test_a_crash_or_a_lost_reply_at_any_step_does_no_damage(name, tmp_path):
+    """A second request would make this search several times longer."""
+    request, *options = [one for one in pull_requests()[name].check if not one.startswith("B=")]
+    options += ["--workers", "A", "--faults", "!?", "--cut"]
+    Application(tmp_path, name).explore(request.removeprefix("A="), *options).expect("holds")
+
+
 @on_each()
 def test_find_or_create(database, tmp_path):
     code = r"""
