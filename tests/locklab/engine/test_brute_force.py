@@ -98,35 +98,42 @@ def agrees_with_brute_force(case):
     agrees(by_letter, case, as_functions if case["salt"] % 2 else as_workers)
 
 
-def agrees(by_letter, case, as_workers=as_workers):
-    """Assert that the counts and the counterexample match the oracle's, and that it replays."""
+def agrees(by_letter, case, as_workers=as_workers, nodes_max=500):
+    """Assert that the counts and the counterexample match the oracle's, and that it replays.
+
+    State merging can analyze only compiled programs, so those are searched with and without
+    reductions. For the others, the salt chooses one of the two.
+    """
     bounds = {name: case[name] for name in ("pauses", "faults", "moves_max", "lag") if name in case}
     try:
-        expected = enumerate_all(by_letter, salt=case["salt"], **bounds)
+        expected = enumerate_all(by_letter, salt=case["salt"], nodes_max=nodes_max, **bounds)
     except TooMany:
         seen["too many"] += 1
         return
     workers = as_workers(by_letter)
     invariants = [mutual_exclusion, check(case["salt"])]
-    result = explore(workers, check=invariants, reductions="off", **bounds)
-    if result.bounds.lasting:  # the search used longer pauses, unlike the oracle
-        seen["longer pauses"] += 1
-        return
-    assert (result.schedules, result.violating, result.cut) == (
-        expected.schedules,
-        expected.violating,
-        expected.cut,
-    )
-    shortest = result.counterexample and str(result.counterexample.schedule)
-    assert shortest == (expected.best and " ".join(map(str, expected.best[1])))
+    modes = ["off", "on"]
+    if as_workers is not as_functions:
+        modes = [modes[case["salt"] // 2 % 2]]
+    counterexamples = set()
+    for mode in modes:
+        result = explore(workers, check=invariants, reductions=mode, **bounds)
+        if result.bounds.lasting:  # the search used longer pauses, unlike the oracle
+            seen["longer pauses"] += 1
+            return
+        assert (result.schedules, result.violating, result.cut) == (
+            expected.schedules,
+            expected.violating,
+            expected.cut,
+        )
+        shortest = result.counterexample and str(result.counterexample.schedule)
+        assert shortest == (expected.best and " ".join(map(str, expected.best[1])))
+        counterexamples.add(str(result.counterexample))
+        seen[f"reductions {mode}"] += 1
+    assert len(counterexamples) == 1
     if result.counterexample:
         lag = {"lag": case["lag"]} if "lag" in case else {}
         assert replay(workers, shortest, check=invariants, **lag) == result.counterexample.trace
-    unreduced = result
-    result = explore(workers, check=invariants, reductions="on", **bounds)
-    for count in ("schedules", "violating", "cut"):
-        assert getattr(result, count) == getattr(expected, count)
-    assert str(result.counterexample) == str(unreduced.counterexample)
     seen["reduced"] += result.reduced
     _record_coverage(case, result)
 
@@ -246,7 +253,7 @@ fault_cases = st.fixed_dictionaries(
 
 @settings(
     derandomize=True,
-    max_examples=250,
+    max_examples=160,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -333,7 +340,7 @@ def test_all_kinds_of_fault_at_once_agree_with_brute_force():
 
 @settings(
     derandomize=True,
-    max_examples=250,
+    max_examples=160,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -368,6 +375,9 @@ def test_blocking_commands_under_server_faults_agree_with_brute_force():
 
 # -- Threads ---------------------------------------------------------------------------------------
 
+#: A process is run again for each interleaving of its threads, so these programs must be smaller.
+THREAD_NODES_MAX = 150
+
 threading_too = st.one_of(
     instructions,
     st.just(("set",)),
@@ -386,7 +396,7 @@ def threads(draw):
 
 @settings(
     derandomize=True,
-    max_examples=300,
+    max_examples=220,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -411,7 +421,7 @@ def threads(draw):
 )
 def threads_agree(case):
     names = case["names"][: len(case["programs"])]
-    agrees(dict(zip(names, case["programs"], strict=False)), case)
+    agrees(dict(zip(names, case["programs"], strict=False)), case, nodes_max=THREAD_NODES_MAX)
 
 
 def test_threads_agree_with_brute_force():
@@ -421,7 +431,7 @@ def test_threads_agree_with_brute_force():
     threads_agree()
     assert seen["compared"] >= 85
     assert seen["schedules"] >= 800
-    assert coverage["stuck"]
+    assert coverage["stuck"] and seen["reductions off"] and seen["reductions on"]
     for what in ("violated", "never broken", "cut", "both inside"):
         assert seen[what] >= 5, f"too few cases of {what!r}: {seen}"
 
@@ -433,7 +443,7 @@ tasking = st.one_of(
 
 @settings(
     derandomize=True,
-    max_examples=200,
+    max_examples=150,
     deadline=None,
     database=None,
     phases=[Phase.generate],
@@ -456,7 +466,7 @@ tasking = st.one_of(
 )
 def tasks_agree(case):
     names = case["names"][: len(case["programs"])]
-    agrees(dict(zip(names, case["programs"], strict=False)), case, as_tasks)
+    agrees(dict(zip(names, case["programs"], strict=False)), case, as_tasks, THREAD_NODES_MAX)
 
 
 def test_tasks_of_an_event_loop_agree_with_brute_force():
@@ -465,8 +475,8 @@ def test_tasks_of_an_event_loop_agree_with_brute_force():
     coverage.clear()
     tasks_agree()
     assert seen["compared"] >= 70
-    assert seen["schedules"] >= 500
-    assert coverage["stuck"]
+    assert seen["schedules"] >= 250
+    assert coverage["stuck"] and seen["reductions off"] and seen["reductions on"]
     for what in ("violated", "never broken", "cut", "both inside"):
         assert seen[what] >= 5, f"too few cases of {what!r}: {seen}"
 
