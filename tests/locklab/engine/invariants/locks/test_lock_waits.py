@@ -6,7 +6,6 @@ import time
 import pytest
 
 from locklab import correct_lock, explore, replay
-from locklab.engine.invariants.locks import waits
 from locklab.engine.invariants.locks.search import LockSearch
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.engine.search.waiters import SKIPPED_PAUSES
@@ -114,10 +113,10 @@ def test_otherwise_a_wait_without_a_known_limit_is_undecided(few_attempts):
     assert f"If it never gives up, add accept=[{ENDLESS!r}]" in str(result)
 
 
-def test_the_usual_counts_are_reached():
-    """The tests with `few_attempts` show that a wait is followed up to each of these limits."""
-    assert waits.MAX_ATTEMPTS >= 1_000
-    assert waits._TO_THE_END_MAX >= 3_000  # a TTL of 300 s, and an attempt every 100 ms
+@pytest.mark.parametrize("sleep, attempts", [(0.01, 600), (0.1, 1_100)])
+def test_the_usual_counts_are_reached(sleep, attempts):
+    """The longer wait is followed only because 3,000 attempts would reach the end of the lease."""
+    assert_fails_and_replays(waiter(sleep, attempts, goes_on=True))
 
 
 @pytest.mark.parametrize("pauses, work_s, reductions", [(0, 2, "off"), (1, 0, "on")])
