@@ -1,5 +1,6 @@
 """The library audit, and its published results in docs/audit.md."""
 
+import gc
 import re
 import sys
 from pathlib import Path
@@ -9,6 +10,13 @@ import pytest
 from lockcourse.bugs.audit import LIBRARIES, QUESTIONS, ask, audit, installed
 
 PAGE = Path(__file__).parents[3] / "docs" / "audit.md"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def quick_collections():
+    """Each search ends with a full collection, which need not scan what earlier tests have left."""
+    gc.collect()
+    gc.freeze()
 
 
 def without_versions(text):

@@ -380,9 +380,8 @@ def test_an_extra_deadline_lets_the_search_reach_the_safety_margin():
         return lost and transition.at_ms == 70
 
     early = Danger("a holder stopped while its lock was there for 30 ms more", stops_early)
-    worker = working(2, piece_s=0, margin_ms=30)
     found = explore(
-        {"A": worker, "B": worker, "C": asleep_until(0.07)},
+        {"A": working(2, piece_s=0, margin_ms=30), "C": asleep_until(0.07)},
         pauses=2,
         faults="~",
         check=[*RENEWAL_RULES, early],

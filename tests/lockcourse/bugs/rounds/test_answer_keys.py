@@ -222,7 +222,7 @@ def test_safe_and_fixed_code_meets_the_requirement(snippet, tmp_path):
     assert result.verdict == HOLDS, str(result)
 
 
-@each()
+@each(languages_are_stacks=True)
 def test_safe_and_fixed_code_does_its_job(snippet, tmp_path):
     program = Program(snippet, snippet.fixed_code or snippet.code, tmp_path)
 

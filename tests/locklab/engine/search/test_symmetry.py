@@ -39,8 +39,10 @@ def next_workers(space, *schedule):
 @pytest.mark.parametrize(
     "product",
     [
-        pytest.param(mariadb, marks=pytest.mark.needs("mariadb")),
-        pytest.param(postgres, marks=pytest.mark.needs("postgresql")),
+        pytest.param(mariadb, marks=[pytest.mark.needs("mariadb"), pytest.mark.stack("mariadb")]),
+        pytest.param(
+            postgres, marks=[pytest.mark.needs("postgresql"), pytest.mark.stack("postgres")]
+        ),
     ],
 )
 def test_the_counts_stay_exact(product):
