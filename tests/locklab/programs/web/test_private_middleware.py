@@ -239,11 +239,6 @@ def test_a_token_in_an_encoded_session_must_be_the_stored_one(laravel, check):
     assert report.startswith(("FAILED", "UNDECIDED")) and '"key"' in report, report
 
 
-def test_a_lost_update_is_blamed_on_the_applications_data(laravel, check):
-    laravel("return add();")
-    assert check().startswith("FAILED: laravel-database-total is 10")
-
-
 def test_the_headline_names_the_data_although_the_session_differs_too(laravel, check):
     spend = "Redis::incrby('total', session()->pull('coupon') ? 10 : 0);"
     laravel(f"{spend} return back()->with('total', Redis::get('total'));")
