@@ -64,6 +64,13 @@ def pytest_collection_finish() -> None:
     gc.freeze()
 
 
+@pytest.fixture(scope="module", autouse=True)
+def freeze_what_earlier_files_left() -> None:
+    """A search scans every unfrozen object for open files, and the heap grows with each file."""
+    gc.collect()
+    gc.freeze()
+
+
 @pytest.fixture(scope="session", autouse=True)
 def run_programs_without_a_sandbox() -> Iterator[None]:
     """Let the tests' own programs run on macOS. A checker in a subprocess needs --unprotected."""
