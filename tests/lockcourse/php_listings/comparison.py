@@ -6,8 +6,8 @@ SQL runs on PostgreSQL, as it does in the steppers. Finding the lines needs PHP'
 """
 
 import re
-from collections.abc import Hashable, Iterator
-from contextlib import closing
+from collections.abc import Hashable, Iterator, Sequence
+from contextlib import ExitStack, closing
 from itertools import zip_longest
 from pathlib import Path
 from typing import Any
@@ -31,6 +31,8 @@ _ARGUMENTS: dict[str, dict[str, list[Any]]] = {
 #: An owner token: PHP's 32 hex digits, perhaps shortened, or Python's "token-A-1" or "A-1".
 _TOKEN = re.compile(r"\b([0-9a-f]{6})(?:[0-9a-f]{26}|\.{3})|\b(?:token-)?([A-D]-\d+)\b")
 
+History = tuple[Hashable, ...]
+
 
 class Mismatch(Exception):
     """The PHP cannot be shown in place of the Python."""
@@ -44,15 +46,19 @@ class _Unmerged(Stepper):
         return self._node
 
 
-def compare(worker: ShownWorker, file: Path) -> Stacks:
+def compare(worker: ShownWorker, file: Path, *, each_line_once: bool = False) -> Stacks:
     """Compare the two under the settings of each stepper, and return the PHP's lines.
+
+    Args:
+        each_line_once: save PHP runs by trusting that a command comes from the same line in every
+            schedule. The commands themselves are still compared in all of them.
 
     Raises:
         Mismatch: with a shortest schedule in which they differ.
     """
     stacks: Stacks = {}
     for settings in worker.settings:
-        for python_place, lines in _lines(worker.function, file, settings):
+        for python_place, lines in _lines(worker.function, file, settings, each_line_once):
             if not lines or stacks.setdefault(python_place, lines) != lines:
                 raise Mismatch(
                     f"{file.name} must send the command at Python's {python_place} from one line."
@@ -60,24 +66,40 @@ def compare(worker: ShownWorker, file: Path) -> Stacks:
     return dict(sorted(stacks.items()))
 
 
-def _lines(function: Any, file: Path, settings: Settings) -> Iterator[tuple[str, list[int]]]:
+def _lines(
+    function: Any, file: Path, settings: Settings, each_line_once: bool
+) -> Iterator[tuple[str, list[int]]]:
     """Yield the place of each command in the Python, with the PHP's call stack."""
     programs = _programs(file, settings.get("workers", "AB"))
     php_settings = {name: value for name, value in settings.items() if name != "workers"}
-    histories = set()
-    with (
-        closing(_Unmerged(function, bounded=True, **settings)) as python,
-        closing(_Unmerged(programs, bounded=True, **php_settings)) as php,
-    ):
+    commands: dict[History, tuple[str, Trace]] = {}
+    with ExitStack() as stack:
+        for program in programs.values():  # Otherwise, every step would end its processes.
+            stack.enter_context(program)
+        python = stack.enter_context(closing(_Unmerged(function, bounded=True, **settings)))
+        php = stack.enter_context(closing(_Unmerged(programs, bounded=True, **php_settings)))
         for python_place in _step_together(python, php, file):
-            # Each capture starts PHP again, and equal replies always lead to the same line.
-            if (history := _history(php.trace)) not in histories:
-                histories.add(history)
-                last = php.trace.steps[-1]
-                name = str(last.move.worker)
-                run = capture(programs[name], name, php.trace, [last.number])
-                frames = reversed(dict(run).get(last.number, ()))
+            # Equal replies always lead to the same line.
+            commands.setdefault(_history(php.trace.steps), (python_place, php.trace))
+        # Each capture starts PHP again, so begin with the long runs, which contain the short ones.
+        while commands:
+            _, trace = commands[max(commands, key=len)]
+            name = str(trace.steps[-1].move.worker)
+            places = {
+                step.number: commands.pop(history)[0]
+                for end, step in enumerate(trace.steps, 1)
+                if step.move.worker == name and (history := _history(trace.steps[:end])) in commands
+            }
+            run = dict(capture(programs[name], name, trace, list(places)))
+            for number, python_place in places.items():
+                frames = reversed(run.get(number, ()))
                 yield python_place, [frame.line for frame in frames if frame.file == str(file)]
+            if each_line_once:
+                commands = {
+                    history: command
+                    for history, command in commands.items()
+                    if command[0] not in places.values()
+                }
 
 
 def _step_together(python: _Unmerged, php: _Unmerged, file: Path) -> Iterator[str]:
@@ -102,10 +124,10 @@ def _step_together(python: _Unmerged, php: _Unmerged, file: Path) -> Iterator[st
                 queue.append((f"{schedule} {move}".strip(), at))
 
 
-def _history(trace: Trace) -> Hashable:
+def _history(steps: Sequence[Step]) -> History:
     """The worker that took the last step, with all its commands and replies."""
-    worker = trace.steps[-1].move.worker
-    return worker, *((s.command, s.reply) for s in trace.steps if s.move.worker == worker)
+    worker = steps[-1].move.worker
+    return worker, *((s.command, s.reply) for s in steps if s.move.worker == worker)
 
 
 def _programs(file: Path, workers: str) -> dict[str, Any]:
@@ -113,10 +135,7 @@ def _programs(file: Path, workers: str) -> dict[str, Any]:
     name, *types = re.findall(r"(?:function |\(|, )(\w+)", functions(file)[0].lines[0])
     create = PhpAnswer(file).function(name, *filter(None, map(_CONNECTIONS.get, types)))
     arguments = _ARGUMENTS.get(name, {})
-    programs: dict[str, Any] = {worker: create(*arguments.get(worker, ())) for worker in workers}
-    for program in programs.values():
-        program.keeps_recordings = True  # `capture` follows them.
-    return programs
+    return {worker: create(*arguments.get(worker, ())) for worker in workers}
 
 
 def _behaviour(stepper: Stepper) -> list[str]:
