@@ -164,18 +164,20 @@ def variant(**changes):
 
 SOLUTION = variant()
 COUNTS_ON_THE_ORDER = transaction(counts_on_the_order)
-#: Name: the handler, its migration and a part of the feedback.
+FIRST, PIECES, RACE = "Several returns", "piece by piece", "same order"
+INBOX = "CREATE TABLE inbox (id INT PRIMARY KEY)"
+#: Name: the handler, its migration, the scenario that exposes it and a part of the feedback.
 WRONG = {
-    "long lease": (locked(variant(lock=""), ttl=1800), UNIQUE, "was refunded for 4"),
-    "busy is rejection": (locked(SOLUTION, busy=422), "", "answered 422"),
-    "no transaction": (locked(accept), UNIQUE, "was refunded for 4"),
-    "only a unique key": (transaction(partial(inserts_first, lock="")), UNIQUE, "refunded for 4"),
-    "limit before duplicate": (transaction(checks_the_limit_first), "", "but they were refunded"),
-    "separate inbox": (keeps_rejected_ids, "CREATE TABLE inbox (id INT PRIMARY KEY)", "no refund"),
-    "conflict ignored": (variant(add=ignores_conflicts), "", "the shop now counts"),
-    "error is success": (on_error(SOLUTION, 200), "", "got no refund"),
-    "left open": (never_rolls_back, "", "leaves its transaction open"),
-    "snapshot before lock": (transaction(reads_before_locking), "", "MySQL"),
-    "always busy": (lambda *_: 503, "", "instead of 200"),
-    "returns nothing": (lambda *_: None, "", "returned None instead"),
+    "long lease": (locked(variant(lock=""), ttl=1800), UNIQUE, RACE, "was refunded for 4"),
+    "busy is rejection": (locked(SOLUTION, busy=422), "", RACE, "answered 422"),
+    "no transaction": (locked(accept), UNIQUE, RACE, "was refunded for 4"),
+    "only a unique key": (transaction(partial(inserts_first, lock="")), UNIQUE, RACE, "for 4"),
+    "limit before duplicate": (transaction(checks_the_limit_first), "", PIECES, "were refunded"),
+    "separate inbox": (keeps_rejected_ids, INBOX, PIECES, "no refund"),
+    "conflict ignored": (variant(add=ignores_conflicts), "", "An hour later", "shop now counts"),
+    "error is success": (on_error(SOLUTION, 200), "", "interrupted", "got no refund"),
+    "left open": (never_rolls_back, "", FIRST, "leaves its transaction open"),
+    "snapshot before lock": (transaction(reads_before_locking), "", FIRST, "MySQL"),
+    "always busy": (lambda *_: 503, "", FIRST, "instead of 200"),
+    "returns nothing": (lambda *_: None, "", FIRST, "returned None instead"),
 }

@@ -92,11 +92,23 @@ IN_PYTHON = {
     "name as the token": ("same token twice", (TOKEN, "me.name")),
     "small random token": ("too short", (TOKEN, "str(random.randrange(10**9))")),
 }  # fmt: skip
+#: The scenario that exposes an answer, if several others come first.
+SCENARIOS = {
+    "keeps the lock without a job": "queue is down",
+    "GET, then DEL without a job": "after a failed dispatch",
+    "token read from Redis": "waits in the queue",
+    "late job gives up": "waits in the queue",
+    "name as the token": "single request",
+    "small random token": "single request",
+    "token in a global": "J, runs",
+    "renamed function": "J, runs",
+}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", IN_PYTHON)
-def test_a_python_answer_is_graded(name):
+def test_a_python_answer_is_graded(name, only_scenario):
+    only_scenario(SCENARIOS.get(name, ""))
     feedback, *replacements = IN_PYTHON[name]
     solution = block("02", "def request_export", "python")
     assert_graded(grade_python(edited(solution, replacements)), feedback)
@@ -118,7 +130,8 @@ IN_PHP = {
 
 @pytest.mark.needs("php")
 @pytest.mark.parametrize("name", IN_PHP)
-def test_a_php_answer_is_graded(name):
+def test_a_php_answer_is_graded(name, only_scenario):
+    only_scenario(SCENARIOS.get(name, ""))
     feedback, *replacements = IN_PHP[name]
     solution = (PHP / "solutions" / "02-export.php").read_text()
     assert_graded(ch02.export_lock(edited(solution, replacements)), feedback)

@@ -78,18 +78,18 @@ STEPS = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("steps", "feedback"),
+    ("steps", "scenario", "feedback"),
     [
-        ("BEGIN lock read add clear COMMIT", "Each card is cashed in once"),
-        ("BEGIN lock-all read add clear COMMIT", "locks the whole table"),
-        ("read", "same card"),
-        ("BEGIN lock-customer read clear add COMMIT", "same card"),
-        ("BEGIN lock clear add COMMIT start", "transaction open"),
-        ("BEGIN lock clear COMMIT add", "half moved"),
-        ("BEGIN read lock read clear add COMMIT", "on MySQL"),
+        ("BEGIN lock read add clear COMMIT", "", "Each card is cashed in once"),
+        ("BEGIN lock-all read add clear COMMIT", "", "locks the whole table"),
+        ("read", "same card", "same card"),
+        ("BEGIN lock-customer read clear add COMMIT", "same card", "same card"),
+        ("BEGIN lock clear add COMMIT start", "same card", "transaction open"),
+        ("BEGIN lock clear COMMIT add", "crash", "half moved"),
+        ("BEGIN read lock read clear add COMMIT", "crash", "on MySQL"),
     ],
 )
-def test_cash_in_gift_card(steps, feedback):
+def test_cash_in_gift_card(steps, scenario, feedback, only_scenario):
     def cash_in(db, card, customer):
         amount = 0
         for step in steps.split():
@@ -98,6 +98,7 @@ def test_cash_in_gift_card(steps, feedback):
             amount = result.value if result.rows else amount
         return amount
 
+    only_scenario(scenario)
     mark = ch05.cash_in_gift_card(cash_in)
     assert feedback in mark.sentence
     assert mark.solved is feedback.startswith(("Each", "locks"))

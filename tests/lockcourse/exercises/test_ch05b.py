@@ -32,7 +32,8 @@ def test_keep_one_card(opening, solved):
     assert mark.solved is solved, mark
 
 
-def test_parent_lock_does_not_prevent_write_skew_at_postgresql_repeatable_read():
+def test_parent_lock_does_not_prevent_write_skew_at_postgresql_repeatable_read(only_scenario):
+    only_scenario("two cards")
     mark = ch05b.keep_one_card(remove_card_after(["BEGIN ISOLATION LEVEL REPEATABLE READ", LOCK]))
     assert "A returned True; B returned True" in mark.sentence
 
@@ -80,9 +81,12 @@ def test_transfer_credit(rows_to_lock, solved):
 
 
 @pytest.mark.parametrize(
-    ("lock_order", "feedback"), [(list, "leads to a deadlock"), (sorted, "to yourself")]
+    ("lock_order", "scenario", "feedback"),
+    [(list, "Both transfers", "leads to a deadlock"), (sorted, "to yourself", "to yourself")],
 )
-def test_transfer_that_writes_calculated_balances_is_shown_its_failure(lock_order, feedback):
+def test_transfer_that_writes_calculated_balances_is_shown_its_failure(
+    lock_order, scenario, feedback, only_scenario
+):
     def transfer(db, sender, recipient, amount):
         save = "UPDATE customers SET credit = ? WHERE id = ?"
         db.execute("BEGIN")
@@ -94,6 +98,7 @@ def test_transfer_that_writes_calculated_balances_is_shown_its_failure(lock_orde
         db.execute("COMMIT")
         return allowed
 
+    only_scenario(scenario)
     mark = ch05b.transfer_credit(transfer)
     assert not mark.solved
     assert feedback in mark.sentence

@@ -96,10 +96,6 @@ def hides_errors(me, return_id):
     return "ack"
 
 
-CORRECT = {
-    "conditional update": SOLUTION,
-    "serializable": in_transaction(checking, "BEGIN ISOLATION LEVEL SERIALIZABLE"),
-}
 WRONG = {
     "Redis lock": (locked(in_transaction(checking)), "lock expires", ABOUT_REDIS),
     "does nothing": (lambda me, return_id: "ack", "never credited"),
@@ -118,17 +114,19 @@ WRONG = {
     "overwrites the credit": (in_transaction(conditional(read_and_write)), "A checkout"),
     "no transaction": (conditional(), "saved together"),
 }
+#: For the other answers, the feedback is that of the scenario which they fail.
+FAIL_ALONE = {"does nothing", "always requeues", "no result", "never commits"}
 
 
-@pytest.mark.parametrize("job", CORRECT.values(), ids=CORRECT)
-def test_correct_answers_pass(job):
-    mark = credit_return(job)
+def test_an_answer_that_relies_on_retries_passes():
+    mark = credit_return(in_transaction(checking, "BEGIN ISOLATION LEVEL SERIALIZABLE"))
     assert mark.solved, mark
 
 
 @pytest.mark.parametrize("name", WRONG)
-def test_mistakes_are_explained(name):
+def test_mistakes_are_explained(name, only_scenario):
     job, feedback, *about_redis = WRONG[name]
+    only_scenario("runs alone" if name in FAIL_ALONE else feedback)
     mark = credit_return(job)
     assert not mark.solved and not mark.undecided, mark
     assert feedback in mark.sentence

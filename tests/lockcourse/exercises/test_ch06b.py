@@ -64,27 +64,42 @@ def dropping_late_jobs(me, shop, at, send):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("job", "feedback"),
+    "job",
     [
-        (claiming(ttl=3 * HOUR), ""),
-        (claiming(ttl=7 * DAY), ""),
-        (marking_under_a_lock(60), "pauses or crashes"),
-        (adding_to_a_set(lambda shop, at: (shop, at // DAY)), ""),
-        (adding_to_a_set(lambda shop, at: shop), "job renews 1"),
-        (lambda *_: None, "never sent"),
-        (checking_then_claiming, "start together"),
-        (claiming(lambda shop, at: at), "another shop"),
-        (claiming(lambda shop, at: shop), "must not block"),
-        (claiming(lambda shop, at: (shop, at % DAY), 2 * DAY), "day 2, 00:00 was never sent"),
-        (claiming(lambda shop, at: (shop, time.time() // HOUR)), "almost three hours"),
-        (claiming(ttl=2 * HOUR), "almost three hours"),
-        (skipping_when_the_shop_is_busy, "its own summary"),
-        (dropping_late_jobs, "no other copy"),
-        (with_separate_expiry, "never expires"),
-        (claiming(ttl=8 * DAY), "691,200 seconds"),
+        claiming(ttl=3 * HOUR),
+        claiming(ttl=7 * DAY),
+        adding_to_a_set(lambda shop, at: (shop, at // DAY)),
     ],
 )
-def test_an_answer_gets_the_right_feedback(job, feedback):
+def test_a_correct_answer_passes(job):
+    assert_graded(hourly_summary(job), "")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("job", "scenario", "feedback"),
+    [
+        (marking_under_a_lock(60), "pauses", "pauses or crashes"),
+        (adding_to_a_set(lambda shop, at: shop), "scheduled time", "job renews 1"),
+        (lambda *_: None, "runs alone", "never sent"),
+        (checking_then_claiming, "together", "start together"),
+        (claiming(lambda shop, at: at), "Worker S", "another shop"),
+        (claiming(lambda shop, at: shop), "24 hours", "must not block"),
+        (
+            claiming(lambda shop, at: (shop, at % DAY), 2 * DAY),
+            "24 hours",
+            "day 2, 00:00 was never",
+        ),
+        (claiming(lambda shop, at: (shop, time.time() // HOUR)), "Worker L", "almost three hours"),
+        (claiming(ttl=2 * HOUR), "Worker L", "almost three hours"),
+        (skipping_when_the_shop_is_busy, "Worker O", "its own summary"),
+        (dropping_late_jobs, "Worker L", "no other copy"),
+        (with_separate_expiry, "within a week", "never expires"),
+        (claiming(ttl=8 * DAY), "within a week", "691,200 seconds"),
+    ],
+)
+def test_a_wrong_answer_gets_the_right_feedback(job, scenario, feedback, only_scenario):
+    only_scenario(scenario)
     assert_graded(hourly_summary(job), feedback)
 
 

@@ -51,37 +51,39 @@ def test_a_correct_answer_may_raise_and_look_the_refund_up():
 
 
 @pytest.mark.parametrize(
-    ("job", "feedback"),
+    ("job", "scenario", "feedback"),
     [
-        (lambda me, order, refund: "ack", "runs alone"),
-        (answer(key="{refund}-{day}"), "received 20"),
-        (answer(key="{order}"), "different refunds"),
-        (answer(timeout="ack"), "is not 'done'"),
-        (answer(timeout="ignore"), "got 0"),
-        (answer(guard="claim"), "did not acknowledge"),
-        (answer(guard=None), "three days later"),
-        (retry_then_assume_success, "keeps timing out"),
-        (answer(missing="ignore"), "paid a refund that has no committed row"),
-        (answer(missing="ack"), "never be paid"),
+        (lambda me, order, refund: "ack", "runs alone", "runs alone"),
+        (answer(key="{refund}-{day}"), "worker crashes", "received 20"),
+        (answer(key="{order}"), "different refunds", "different refunds"),
+        (answer(timeout="ack"), "keeps timing out", "is not 'done'"),
+        (answer(timeout="ignore"), "or a timeout", "got 0"),
+        (answer(guard="claim"), "worker crashes", "did not acknowledge"),
+        (answer(guard=None), "three days later", "three days later"),
+        (retry_then_assume_success, "keeps timing out", "keeps timing out"),
+        (answer(missing="ignore"), "finds no row", "paid a refund that has no committed row"),
+        (answer(missing="ack"), "finds no row", "never be paid"),
     ],
 )
-def test_mistakes_are_explained(job, feedback):
+def test_mistakes_are_explained(job, scenario, feedback, only_scenario):
+    only_scenario(scenario)
     mark = ch07.refund(job)
     assert not mark.solved
     assert feedback in mark.sentence
 
 
-def test_a_job_that_finds_no_row_must_end_its_transaction():
+def test_a_job_that_finds_no_row_must_end_its_transaction(only_scenario):
     def job(me, order, refund):
         if me.shared.db.execute("SELECT id FROM refunds WHERE id = ?", refund).rows:
             return answer()(me, order, refund)
         me.shared.db.execute("BEGIN")
         return "requeue"
 
+    only_scenario("finds no row")
     assert "finds no row. A worker leaves its transaction open" in ch07.refund(job).sentence
 
 
-def test_a_row_lock_on_a_chosen_database_must_be_released():
+def test_a_row_lock_on_a_chosen_database_must_be_released(only_scenario):
     def job(me, order, refund):
         me.shared.db.execute("BEGIN")
         me.shared.db.execute("SELECT id FROM refunds WHERE id = ? FOR UPDATE", refund)
@@ -90,5 +92,6 @@ def test_a_row_lock_on_a_chosen_database_must_be_released():
             me.shared.db.execute("COMMIT")
         return result
 
+    only_scenario("transaction open")
     mark = ch07.refund(job, database="postgresql")
     assert "leaves its transaction open" in mark.sentence

@@ -46,17 +46,25 @@ WRONG = {
     "absolute stock": (answer(then=(RESTOCK.replace("stock + 1", "6"),)), "overwrites"),
     "restocks everything": (answer(then=(RESTOCK.partition(" WHERE")[0],)), "another order"),
 }
+#: The scenario that exposes an answer, if several others come first.
+SCENARIOS = {
+    "no transaction": "half done",
+    "needs Redis": "Redis is down",
+    "cancels a shipped order": "overwrites",
+    "absolute stock": "overwrites",
+}
 
 
 @pytest.mark.parametrize("name", WRONG)
-def test_rejects(name):
+def test_rejects(name, only_scenario):
+    only_scenario(SCENARIOS.get(name, ""))
     worker, feedback = WRONG[name]
     mark = cancel_once(worker)
     assert not mark.solved
     assert feedback in mark.sentence
 
 
-def test_a_shipped_order_must_not_be_reported_as_canceled():
+def test_a_shipped_order_must_not_be_reported_as_canceled(only_scenario):
     def worker(me):
         db = me.shared.db
         db.execute("BEGIN")
@@ -67,6 +75,7 @@ def test_a_shipped_order_must_not_be_reported_as_canceled():
         db.execute("COMMIT")
         return status != "canceled"
 
+    only_scenario("wrong result")
     mark = cancel_once(worker)
     assert not mark.solved
     assert "returned True, but order 42 is shipped" in mark.sentence

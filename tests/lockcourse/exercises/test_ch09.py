@@ -18,7 +18,9 @@ SEARCHES = {
 
 def grade(searches):
     return catch_the_mutants(
-        lambda worker: [assert_holds(worker, setup=customer, **search) for search in searches]
+        lambda worker: [
+            assert_holds(worker, setup=customer, first=True, **search) for search in searches
+        ]
     )
 
 

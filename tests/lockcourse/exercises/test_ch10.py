@@ -98,6 +98,17 @@ def test_a_lua_error_names_its_line(script, error):
         (lambda me: None, "turned away"),
         (lambda me: me.redis.incr("orders"), "must be a Redis list"),
         (never_releases, "turned away"),
+    ],
+)
+def test_wrong_answers_get_specific_feedback(answer, feedback):
+    mark = ch10.flash_sale(answer)
+    assert not mark.solved
+    assert feedback in mark.sentence
+
+
+@pytest.mark.parametrize(
+    ("answer", "scenario"),
+    [
         (waits_for_expiry, "release your lock"),
         (protects_only_the_last_item, "not for three"),
         (unconditional, "sold out"),
@@ -107,14 +118,16 @@ def test_a_lua_error_names_its_line(script, error):
         (locked(lua, 10**8), "still blocked"),
     ],
 )
-def test_wrong_answers_get_specific_feedback(answer, feedback):
+def test_each_scenario_catches_its_mistake(answer, scenario, only_scenario):
+    only_scenario(scenario)
     mark = ch10.flash_sale(answer)
     assert not mark.solved
-    assert feedback in mark.sentence
+    assert scenario in mark.sentence
 
 
 @pytest.mark.needs("php")
-def test_a_whole_php_script_is_graded_the_same_way():
+def test_a_whole_php_script_is_graded_the_same_way(only_scenario):
+    only_scenario("pauses")
     lock = "$r->set('lock', bin2hex(random_bytes(16)), ['nx', 'ex' => 10])"
     sell = "if ($r->get('stock') > 0) $r->multi()->decr('stock')->rPush('orders', 'x')->exec();"
     mark = ch10.flash_sale(f"{CONNECT} if ({lock}) {{ {sell} $r->del('lock'); }}")

@@ -63,7 +63,10 @@ def run(source, language):
         ("php", "python", f"{PYTHON_GRADED} You chose PHP in chapter 00, but edited only this"),
     ],
 )
-def test_the_chosen_language_is_graded_unless_only_the_other_was_edited(language, edited, graded):
+def test_the_chosen_language_is_graded_unless_only_the_other_was_edited(
+    language, edited, graded, only_scenario
+):
+    only_scenario("two concurrent purchases (credit 100, prices 30 and 30)")
     source = cell("01", "spend_credit(")
     if "python" in edited:
         source = source.replace("return True", "return 1 == 1")

@@ -40,18 +40,22 @@ def test_the_refunds_starter_fails_and_its_solution_passes(database):
 
 KEY = '"refund-$refundId"'
 #: Mistakes that reach the parts of the grader that only PHP uses: its clock, warnings and HTTP.
+#: Each has its scenario, a part of the feedback, and its edits of the solution.
 REFUNDS = {
-    "key with the date": ("received 20", (KEY, f"{KEY} . date('Y-m-d')")),
-    "form body and lookup": ("different refunds", (KEY, '"refund-$orderId"'),
+    "key with the date": ("worker crashes", "received 20",
+                          (KEY, f"{KEY} . date('Y-m-d')")),
+    "form body and lookup": ("different refunds", "different refunds", (KEY, '"refund-$orderId"'),
                              ("json_encode(", "http_build_query("),
                              ("sendRefund(",
                               'refundExists($providerUrl, "refund-$orderId") || sendRefund(')),
-    "warns and pays without a row": ("no committed row", ("fetchColumn()", "fetch()['state']")),
-    "wrong endpoint": ("only has POST /refunds", ('/refunds"', '/refund"')),
+    "warns and pays without a row": ("finds no row", "no committed row",
+                                     ("fetchColumn()", "fetch()['state']")),
+    "wrong endpoint": ("runs alone", "only has POST /refunds", ('/refunds"', '/refund"')),
 }  # fmt: skip
 
 
 @pytest.mark.parametrize("name", REFUNDS)
-def test_a_wrong_refund_is_explained(name):
-    feedback, *replacements = REFUNDS[name]
+def test_a_wrong_refund_is_explained(name, only_scenario):
+    scenario, feedback, *replacements = REFUNDS[name]
+    only_scenario(scenario)
     assert_graded(ch07.refund(variation("07-refund", *replacements)), feedback)

@@ -32,7 +32,8 @@ def test_a_design_with_a_migration_and_a_duplicate_key_passes():
 
 
 @pytest.mark.parametrize("bug", DAMAGE)
-def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
+def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug, only_scenario):
+    only_scenario("same order" if bug == "lock_fixed" else "")
     mark = returns_webhook(pull_request(**{name: name != bug for name in DAMAGE}))
     assert not mark.solved and DAMAGE[bug] in mark.sentence
     assert not re.search("lock|commit|unique|idempot|atomic|stale", mark.sentence, re.IGNORECASE)
@@ -43,7 +44,8 @@ def test_a_lost_update_is_shown_without_a_harmless_redelivery():
     assert DAMAGE["save_fixed"] in mark.sentence and "again" not in mark.sentence
 
 
-def test_a_return_that_a_conflict_left_half_done_must_be_finished_later():
+def test_a_return_that_a_conflict_left_half_done_must_be_finished_later(only_scenario):
+    only_scenario("An hour later")
     mark = returns_webhook(commits_a_conflict)
     assert not mark.solved and "the shop now counts 9 instead of 11" in mark.sentence
 
@@ -72,8 +74,9 @@ def test_the_php_starter_fails_and_the_solution_passes():
 
 
 @pytest.mark.parametrize("name", WRONG)
-def test_wrong_designs_fail(name):
-    handler, migration, feedback = WRONG[name]
+def test_wrong_designs_fail(name, only_scenario):
+    handler, migration, scenario, feedback = WRONG[name]
+    only_scenario(scenario)
     mark = returns_webhook(handler, migration=migration)
     assert not mark.solved and feedback in mark.sentence, mark
 

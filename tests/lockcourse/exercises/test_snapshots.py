@@ -36,7 +36,10 @@ def remove_after(*queries):
         ((COUNT, COUNT), False),
     ],
 )
-def test_the_snapshot_is_blamed_only_if_it_defeats_a_lock(database, queries, is_stale):
+def test_the_snapshot_is_blamed_only_if_it_defeats_a_lock(
+    database, queries, is_stale, only_scenario
+):
+    only_scenario("two cards")
     mark = ch05b.keep_one_card(remove_after(*queries), database=database)
     assert not mark.solved
     assert mark.sentence.count(STALE_SNAPSHOT) == is_stale

@@ -54,7 +54,8 @@ def cash_in(opening, *, commit="$db->commit();"):
 BEGIN, LOCK = "$db->beginTransaction();", '$db->query("$read FOR UPDATE");'
 
 
-def test_code_that_is_safe_only_on_postgresql_is_rejected():
+def test_code_that_is_safe_only_on_postgresql_is_rejected(only_scenario):
+    only_scenario("crash")
     mark = ch05.cash_in_gift_card(cash_in(f"{BEGIN} $db->query($read); {LOCK}"))
     assert not mark.solved
     assert "on MySQL a plain SELECT before the lock" in mark.sentence
