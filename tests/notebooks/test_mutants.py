@@ -146,8 +146,17 @@ def run(code: dict[str, str]) -> tuple[str, list[str]]:
     return printed.getvalue(), checks.violations or reported
 
 
+def only_its_row(mutant: Mutant) -> dict[str, str]:
+    """Return the edited code. In a table of designs, another row's violation must not count."""
+    code, (row, is_table, _) = mutant.edited_code(), mutant.label.partition(" / ")
+    if is_table:
+        selected = f" in [({row!r}, designs[{row!r}])]:"
+        code[mutant.cell] = code[mutant.cell].replace(" in designs.items():", selected)
+    return code
+
+
 def assert_caught(mutant: Mutant) -> None:
-    output, violations = run(mutant.edited_code())
+    output, violations = run(only_its_row(mutant))
     if mutant.output:
         assert mutant.output in output, f"The cell does not show {mutant.output!r}.\n{output}"
         assert mutant.output not in run(mutant.original_code())[0], "The edit changes nothing."

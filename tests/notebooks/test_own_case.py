@@ -136,7 +136,8 @@ def one_code_a_minute(choice):
 @on_each_database
 def test_comparing_when_each_write_happened_tells_the_race_from_its_fix(choice):
     model = one_code_a_minute(choice)
-    assert "two codes within a minute" in explore(send_code, **model).counterexample.reason
+    failure = explore(send_code, **model, first=True).counterexample
+    assert "two codes within a minute" in failure.reason
     assert explore(send_code_under_a_row_lock, **model).verdict == HOLDS
 
 

@@ -2,11 +2,7 @@
 
 import pytest
 
-from tests.lockcourse.checklist.patterns.test_recommended_locks import (
-    script,
-    shop,
-    verify_call,
-)
+from tests.lockcourse.checklist.patterns.test_recommended_locks import explore_with_stub, shop
 from tests.lockcourse.checklist.pull_requests.application import needs
 from tests.notebooks.listings import listing
 from tests.php_stacks import current_php
@@ -15,10 +11,32 @@ from tests.requirements import php_of
 __all__ = ["shop"]
 
 pytestmark = needs()
+#: Laravel with only its cache, because a search starts PHP over a hundred times.
+CACHE_ONLY = r"""<?php
+require 'Illuminate/autoload.php';
+$app = new Illuminate\Foundation\Application();
+$store = ['driver' => 'redis', 'connection' => 'cache', 'lock_connection' => 'default'];
+$server = ['url' => getenv('REDIS_URL')];
+$app->instance('config', new Illuminate\Config\Repository([
+    'cache' => ['default' => 'redis', 'stores' => ['redis' => $store]],
+    'database' => ['redis' => ['default' => $server, 'cache' => $server + ['database' => 1]]],
+]));
+$app->scoped(Illuminate\Support\Defer\DeferredCallbackCollection::class);
+$app->register(Illuminate\Cache\CacheServiceProvider::class);
+$app->register(Illuminate\Redis\RedisServiceProvider::class);
+Illuminate\Support\Facades\Facade::setFacadeApplication($app);
+$buildReport = fn () => file_get_contents(getenv('API_URL') . '/sales');
+"""
+
+
+def check_request(shop, code, *options):
+    (shop.folder / "worker.php").write_text(CACHE_ONLY + request(code))
+    command = "locklab explore 'php worker.php' --check correct-lock"
+    return explore_with_stub(shop, command, *options)
 
 
 def request(code):
-    code = f"$buildReport = fetch(...); {code} echo 'labkit: returned ', $report, PHP_EOL;"
+    code = f"{code} echo 'labkit: returned ', $report, PHP_EOL;"
     if "flexible(" not in code:
         return code
     if current_php() != php_of("testing"):
@@ -47,10 +65,11 @@ def test_a_waiting_request_gets_the_holders_report(php, chapter, quote):
 @pytest.mark.parametrize(
     ("chapter", "quote", "pauses"),
     # If the old report expires in a pause between has() and flexible(), that build has no lock.
-    [("one", "remember(", "1"), ("06b", "remember(", "1"), ("06b", "flexible(", "0")],
+    # The hour has the same statements as chapter 06b, whose search covers the pause.
+    [("one", "remember(", "0"), ("06b", "remember(", "1"), ("06b", "flexible(", "0")],
 )
 def test_a_cold_cache_is_built_once(shop, chapter, quote, pauses):
-    search = verify_call(shop, "laravel", request(listing(chapter, quote)), "--pauses", pauses)
+    search = check_request(shop, listing(chapter, quote), "--pauses", pauses)
     search.expect("holds", "API_URL/")
 
 
@@ -59,18 +78,18 @@ def test_without_the_second_check_it_is_built_twice(shop):
         "Cache::remember('report', 300, $buildReport)",
         "tap($buildReport(), fn ($new) => Cache::put('report', $new, 300))",
     )
-    search = verify_call(shop, "laravel", request(code), "--pauses", "0", "--first")
+    search = check_request(shop, code, "--pauses", "0", "--first")
     search.expect("violated", "API_URL/")
 
 
 def test_an_old_report_is_served_while_one_request_rebuilds_it(shop):
     code = listing("06b", "flexible(")
     earlier = "Illuminate\\Support\\Carbon::setTestNow(now()->subHour());"
-    setup = script("<?php", "laravel", f"{earlier} $buildReport = fn () => 'old'; {code}")
+    setup = f"{CACHE_ONLY} {earlier} $buildReport = fn () => 'old'; {code}"
     (shop.folder / "setup.php").write_text(setup)
-    risk = "stale-value:shop_cacheilluminate:cache:flexible:lock:sales"
+    risk = "stale-value:illuminate:cache:flexible:lock:sales"
     options = ["--setup", "php setup.php", "--accept", risk, "--pauses", "0"]
-    verify_call(shop, "laravel", request(code), *options).expect("holds", "API_URL/")
+    check_request(shop, code, *options).expect("holds", "API_URL/")
 
 
 @pytest.mark.parametrize(
