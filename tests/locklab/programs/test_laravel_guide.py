@@ -1,4 +1,4 @@
-"""The commands of docs/laravel.md are valid, and the first prints what the guide shows."""
+"""The commands of docs/laravel.md are valid, and print what the guide shows."""
 
 import argparse
 import os
@@ -7,18 +7,18 @@ import shlex
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 import yaml
 
 from locklab.command.commands import explore_arguments
-from tests.locklab.programs.test_page import first_fix
+from tests.locklab.programs.test_page import first_fix, typed  # noqa: F401 (a fixture)
 from tests.project.source import ROOT
 
 APPLICATION = ROOT / "examples/laravel-app"
 BLOCKS = re.findall(r"(?ms)^```(\w+)\n(.*?)^```", (ROOT / "docs/laravel.md").read_text("utf-8"))
 EXIT_CODES = {"PASSED": 0, "FAILED": 1, "UNDECIDED": 2}
-LOCKLAB = shlex.join([sys.executable, "-m", "locklab"])
 #: The guide's searches, in order.
 SEARCHES = ["race", "lock", "fix", "job", "job-order", "job-fix", "scheduler"]
 #: The settings of a new Laravel project.
@@ -30,6 +30,7 @@ PHPUNIT_XML = """<phpunit><php>
     <env name="QUEUE_CONNECTION" value="sync"/>
     <env name="SESSION_DRIVER" value="array"/>
 </php></phpunit>"""
+needs_laravel = pytest.mark.needs("current-php", "mariadb", "virtual-time")
 
 
 def blocks(language):
@@ -66,8 +67,34 @@ def assert_is_the_report_of(name, exit_code, report):
     assert exit_code == EXIT_CODES[re.match(r"\w+", expected)[0]], report
     pattern = ".*".join(re.escape(words(part)) for part in expected.split("...") if part.strip())
     assert re.match(pattern, words(report)), report
-    assert first_fix(report).startswith("Conditional update"), report
-    assert len(report.splitlines()) <= (25 if name == "lock" else 20), report
+    if exit_code == 1:
+        assert first_fix(report).startswith("Conditional update"), report
+        assert len(report.splitlines()) <= (25 if name == "lock" else 20), report
+
+
+@pytest.fixture
+def follow_guide(tmp_path, monkeypatch):
+    """Return a function that prepares the folder and variables of a search, and gives its words."""
+
+    def follow(name):
+        printed = run_search(name, r'printf "%s\n" "$CACHE_STORE" "$QUEUE_CONNECTION"', tmp_path)
+        store, queue, *arguments = printed.stdout.splitlines()
+        for variable, value in ("CACHE_STORE", store), ("QUEUE_CONNECTION", queue):
+            if value:
+                monkeypatch.setenv(variable, value)
+        monkeypatch.chdir(tmp_path / "shop")
+        return arguments
+
+    return follow
+
+
+@pytest.fixture
+def search(typed):  # noqa: F811
+    def run(arguments):
+        output, exit_code = typed(arguments)
+        return exit_code, output.out or output.err
+
+    return run
 
 
 @pytest.fixture
@@ -101,12 +128,33 @@ def run_phpunit(shop, locklab_folder):
         ),
     ],
 )
-def test_the_first_search_prints_the_report_that_follows_it(laravel, tmp_path, request):
+def test_the_first_search_prints_the_report_that_follows_it(laravel, follow_guide, search, request):
     if laravel == "current":
         request.getfixturevalue("current_php_on_path")
-    result = run_search("race", LOCKLAB, tmp_path)
-    assert result.stdout, result.stderr
-    assert_is_the_report_of("race", result.returncode, result.stdout)
+    assert_is_the_report_of("race", *search(follow_guide("race")))
+
+
+@needs_laravel
+@pytest.mark.parametrize("name", ["fix", "scheduler"])
+def test_a_later_search_prints_its_report(name, follow_guide, search, current_php_on_path):
+    """test_recorded_challenge.py checks the report of the search "lock"."""
+    assert_is_the_report_of(name, *search(follow_guide(name)))
+
+
+@needs_laravel
+def test_the_search_of_the_fixed_job_fails_on_its_bug(follow_guide, search, current_php_on_path):
+    """The options that the fix needs leave the report of the search "job" unchanged."""
+    arguments = follow_guide("job-fix")
+    shutil.copy(APPLICATION / "app/Jobs/PlaceOrder.php", "app/Jobs")
+    assert_is_the_report_of("job", *search(arguments))
+
+
+@needs_laravel
+def test_the_search_of_the_scheduler_fails_on_its_bug(follow_guide, search, current_php_on_path):
+    arguments, kernel = follow_guide("scheduler"), Path("app/Console/Kernel.php")
+    kernel.write_text(kernel.read_text("utf-8").replace("->onOneServer()", ""), "utf-8")
+    exit_code, report = search(arguments)
+    assert exit_code == 1 and "No record of A's run" in words(report), report
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the guide uses a POSIX shell")
@@ -123,16 +171,15 @@ def test_the_guide_and_the_readme_start_with_the_first_search():
     assert search in (ROOT / "README.md").read_text("utf-8")
 
 
-@pytest.mark.needs("current-php", "mariadb", "virtual-time")
-def test_workers_on_the_database_queue_oversell(shop, current_php_on_path):
-    command = f"""{LOCKLAB} explore "php artisan queue:work --once" --dialect mariadb --first
+@needs_laravel
+def test_workers_on_the_database_queue_oversell(shop, search, current_php_on_path, monkeypatch):
+    command = """explore "php artisan queue:work --once" --dialect mariadb --pauses 0
         --setup "php artisan migrate" --setup "php artisan db:seed LastItemSeeder" """
-    environment = os.environ | {"QUEUE_CONNECTION": "database", "CACHE_STORE": "database"}
-    result = subprocess.run(
-        shlex.split(command), cwd=shop, env=environment, capture_output=True, text=True
-    )
-    assert result.returncode == 1, result.stdout + result.stderr
-    assert "Check-then-act" in result.stdout
+    monkeypatch.setenv("QUEUE_CONNECTION", "database")
+    monkeypatch.setenv("CACHE_STORE", "database")
+    monkeypatch.chdir(shop)
+    exit_code, report = search(shlex.split(command))
+    assert exit_code == 1 and "Check-then-act" in report, report
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the guide uses a POSIX shell")

@@ -10,6 +10,7 @@ from lockcourse.workbook import challenge
 from locklab.command import explore
 from tests.lockcourse.workbook import record_challenge
 from tests.locklab.programs.test_laravel_guide import assert_is_the_report_of
+from tests.php_stacks import caching_php
 
 RECORDED = json.loads(challenge.RECORDING.read_text("utf-8"))
 ADVICE = "Run: python -m tests.lockcourse.workbook.record_challenge"
@@ -27,6 +28,7 @@ def test_the_page_names_the_lock_as_the_code_does():
 
 @pytest.mark.needs("current-php", "mysql", "virtual-time")
 def test_the_checker_records_the_same_page_and_the_guides_report(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(record_challenge, "current_php", lambda: caching_php() / "php")
     monkeypatch.setattr(
         explore, "render_exploration", render := Mock(wraps=explore.render_exploration)
     )

@@ -4,8 +4,11 @@ import argparse
 import os
 import re
 import shlex
+import shutil
 import subprocess
+import sys
 from contextlib import nullcontext
+from pathlib import Path
 from types import SimpleNamespace
 from unittest import TestCase
 
@@ -15,7 +18,7 @@ import yaml
 from lockcourse.checklist.model import catalogue
 from lockcourse.command import commands
 from locklab.command.commands import explore_arguments
-from tests.locklab.programs.test_laravel_guide import PHPUNIT_XML, assert_is_a_search
+from tests.locklab.programs.test_laravel_guide import APPLICATION, PHPUNIT_XML, assert_is_a_search
 from tests.project.source import ROOT
 
 SKILL = ROOT / "locklab/skills/race-conditions/SKILL.md"
@@ -72,6 +75,16 @@ def test_a_script_has_valid_options(script):
     [query] = re.findall(r"`sh tests/race.sh (--check .+?)`", PAGE)
     command = script[script.index("locklab explore") :].replace("\\\n", "")
     assert_is_a_search(shlex.split(command.replace('"$@"', query))[1:])
+
+
+@pytest.mark.needs("current-php", "mysql", "virtual-time")
+def test_the_laravel_script_fails_on_the_bug(tmp_path, current_php_on_path, monkeypatch):
+    shop = shutil.copytree(APPLICATION, tmp_path / "my shop")
+    (shop / "tests/race.sh").write_text(LARAVEL, "utf-8")
+    monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
+    result = subprocess.run(["sh", "tests/race.sh"], cwd=shop, capture_output=True, text=True)
+    assert result.returncode == 1 and "FAILED: " in result.stdout, result.stdout + result.stderr
+    assert "app/Http/Controllers/VoucherController.php" in result.stdout
 
 
 @pytest.fixture(params=[0, 1, 2])
