@@ -81,6 +81,11 @@ def test_an_entry_still_expires_if_its_miss_matters_only_for_a_while(php):
     assert result.verdict == "violated" and result.without_pauses.holds
 
 
+def test_an_entry_stays_constant_beside_a_stored_time(php):
+    result = check(php(f'{REMEMBER} {READ} $redis->set("seen:$name", time()); {SAFE}'), warm)
+    assert result.verdict == "holds within bounds" and result.constant_entries == ("entry",)
+
+
 def test_a_pause_still_ends_when_a_constant_entry_would_expire(php):
     code = f"$start = time(); {READ} if (time() - $start > 30) {{ {UNSAFE} }} else {SAFE}"
     result = check(php(REMEMBER + code), warm)

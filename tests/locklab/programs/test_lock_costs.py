@@ -37,6 +37,11 @@ def php(tmp_path, monkeypatch):
     return create
 
 
+def test_a_sleepers_pauses_are_reduced_if_it_only_stores_the_time(php):
+    result = explore(php(LOCK.replace("BODY", "$redis->set('at', time());")), check=correct_lock)
+    assert result.verdict is Verdict.HOLDS and result.pauses_reduced
+
+
 def test_a_sleepers_pauses_are_not_reduced_if_it_reacts_to_the_time(php):
     """A trial run's pause is too long to show this, but the lock's own search does."""
     work = "$redis->incr('n'); if (abs(time() - $began - 60) < 5) $redis->get('n');"

@@ -67,9 +67,16 @@ TIMED = {
 }
 
 
-@pytest.mark.parametrize("program", TIMED)
-def test_coarse_clocks_find_a_race_that_needs_a_pause(php, program):
-    result = check(php(TIMED[program].replace("WORK", UNSAFE)))
+@pytest.mark.parametrize("program", ["a timeout in the code", "a window between two dates"])
+def test_coarse_clocks_find_what_exact_clocks_find(php, program):
+    worker = php(TIMED[program].replace("WORK", UNSAFE))
+    coarse, exact = (check(worker, reductions=mode) for mode in ("auto", "off"))
+    assert coarse.verdict == exact.verdict == "violated"
+    assert coarse.without_pauses.holds and coarse.counterexample.confirmed
+
+
+def test_coarse_clocks_find_a_race_between_two_stored_times(php):
+    result = check(php(TIMED["two stored times"].replace("WORK", UNSAFE)))
     assert result.verdict == "violated"
     assert result.without_pauses.holds and result.counterexample.confirmed
 

@@ -12,12 +12,17 @@ $redis = new Redis();
 $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'), 1.0, null, 0, 2.0);
 $work = fn () => $redis->set('n', $redis->get('n') + 1);
 """
-LARAVEL_GOES_ON = r"""require 'Illuminate/autoload.php';
+LARAVEL = r"""require 'Illuminate/autoload.php';
 $connection = new Illuminate\Redis\Connections\PhpRedisConnection($redis);
 $lock = new Illuminate\Cache\PhpRedisLock($connection, 'k', 300);
-try { $lock->block(120); } catch (Exception) {}
+"""
+LARAVEL_WAITS = LARAVEL + "$lock->block(INF); $redis->incr('n'); $lock->release();"
+LARAVEL_GOES_ON = (
+    LARAVEL
+    + """try { $lock->block(120); } catch (Exception) {}
 $work(); $lock->release();
 """
+)
 SPINS = "while (!$redis->set('k', uniqid(), ['nx', 'ex' => 300])); $work(); $redis->del('k');"
 
 
@@ -27,16 +32,23 @@ def check(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr("locklab.engine.invariants.locks.waits.MAX_ATTEMPTS", 12)
     monkeypatch.setattr("locklab.engine.invariants.locks.waits._TO_THE_END_MAX", 200)
 
-    def run(code):
+    def run(code, *options):
         (tmp_path / "job").write_text(PHP + code)
-        main(["explore", "php job", "--check", "correct-lock", "--pauses", "0"])
+        main(["explore", "php job", "--check", "correct-lock", "--pauses", "0", *options])
         return capsys.readouterr().out
 
     return run
 
 
 @pytest.mark.needs("current-php", "virtual-time")
-def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, capsys):
+def test_a_librarys_unlimited_wait_is_undecided_until_it_is_accepted(check, current_php_on_path):
+    report = " ".join(check(LARAVEL_WAITS).split())
+    assert report.startswith("UNDECIDED") and "add --accept long-wait:k." in report
+    assert check(LARAVEL_WAITS, "--accept", "long-wait:k").startswith("PASSED")
+
+
+@pytest.mark.needs("current-php", "virtual-time")
+def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, current_php_on_path, capsys):
     command = next(line for line in check(LARAVEL_GOES_ON).splitlines() if "--replay" in line)
     options = shlex.split(command[command.index("--deadline") :])
     assert main(["explore", "php job", "--check", "correct-lock", *options]) == 1
@@ -44,7 +56,8 @@ def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, capsys):
 
 
 @pytest.mark.needs("php", "virtual-time")
-def test_a_waiter_that_never_sleeps_hides_no_mistake(check):
+def test_a_waiter_that_never_sleeps_hides_no_mistake(check, monkeypatch):
+    monkeypatch.setattr("locklab.engine.invariants.locks.waits.MAX_ATTEMPTS", 2)
     assert "DEL released k" in check(SPINS)
 
 
