@@ -68,7 +68,7 @@ def test_the_default_invariant_is_serializability(explored, php):
 
 
 def test_json_and_html_output_and_the_replay_command(explored, tmp_path):
-    found, code = explored("--check", "mutual-exclusion", "--json", "--html", "lock.html")
+    found, code = explored("--first", "--check", "mutual-exclusion", "--json", "--html=lock.html")
     result = json.loads(found.out)
     assert (result["verdict"], result["exit_code"], code) == ("violated", 1, 1)
     assert result["counterexample"]["schedule"] == "A t B"

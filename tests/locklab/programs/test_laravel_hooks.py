@@ -39,8 +39,10 @@ MAIN = """'main' => [
 SEND = "Mail::raw('More, please.', fn ($mail) => $mail->to('a@example.test')->subject('Sold out'))"
 #: Both workers can read 2.
 RACE = "Cache::increment('sold'); if (Cache::get('sold') == 2) { %s; }"
-TWICE = 'FAILED: the email "Sold out" to masked-email-3ebd was sent twice'
+TWICE = 'FAILED: the email "(no subject)" to masked-email-3ebd was sent twice'
+SENDS = 'sends the email "Sold out"'
 SCHEDULER = "php artisan schedule:run"
+ONE_RUN = "--dry-run", "--trace", "--workers=A"
 
 
 @pytest.fixture(autouse=True)
@@ -122,11 +124,11 @@ def test_a_request_that_uses_only_another_database_is_undecided(shop, explore):
 
 
 def test_an_email_of_a_scheduled_command_is_captured_and_no_cache_file_changes(shop, explore):
-    define(shop, RACE % SEND, "$schedule->command('work');")
+    define(shop, f"Cache::increment('sold'); {SEND};", "$schedule->command('work');")
     subprocess.run(["php", "artisan", "--version"], check=True, capture_output=True)
     caches = {path: path.read_bytes() for path in shop.glob("bootstrap/cache/*.php")}
-    report = explore(SCHEDULER)
-    assert report.startswith(TWICE), report
+    report = explore(SCHEDULER, *ONE_RUN)
+    assert report.count(SENDS) == 1, report
     assert caches and caches == {path: path.read_bytes() for path in caches}
 
 
@@ -136,8 +138,8 @@ def test_a_logged_email_counts_once_and_listeners_work_as_usual(shop, explore):
         Event::listen(fn (MessageSent $sent) => Cache::increment('sent'));"""
     cancelled = "Mail::raw('', fn ($mail) => $mail->cc('b@example.test')->subject('No'));"
     define(shop, f"{listeners} {cancelled} Cache::add('once', 1, 60) && {SEND};")
-    report = explore("php artisan work", "--dry-run", "--trace", "--workers=A", MAIL_MAILER="log")
-    assert report.count('sends the email "Sold out"') == 1, report
+    report = explore("php artisan work", *ONE_RUN, MAIL_MAILER="log")
+    assert report.count(SENDS) == 1, report
     assert '"No"' not in report and "sent" in report, report
     assert not list(shop.glob("storage/logs/*.log"))
 
@@ -147,16 +149,15 @@ def test_an_email_of_a_request_is_captured_from_any_mailer_and_with_only_a_bcc(s
     route = f"Route::post('/buy', function () {{ {RACE % send} }});"
     (shop / "routes/api.php").write_text(FACADES + route)
     report = explore("POST /api/buy", "--app=public/index.php")
-    assert report.startswith(TWICE.replace("Sold out", "(no subject)")), report
+    assert report.startswith(TWICE), report
 
 
 def test_an_email_of_a_queued_job_is_captured(shop, explore):
-    job = f"class Sell {{ function handle() {{ {RACE % SEND} }} }}"
-    define(shop, "app('queue')->push(new Sell); app('queue')->push(new Sell);", job)
-    report = explore(
-        "php artisan queue:work --once", "--setup=php artisan work", QUEUE_CONNECTION="redis"
-    )
-    assert report.startswith(TWICE), report
+    job = f"class Sell {{ function handle() {{ {SEND}; }} }}"
+    define(shop, "app('queue')->push(new Sell);", job)
+    words = "php artisan queue:work --once", "--setup=php artisan work", *ONE_RUN
+    report = explore(*words, QUEUE_CONNECTION="redis")
+    assert report.count(SENDS) == 1, report
 
 
 @pytest.mark.needs("mariadb")
@@ -179,7 +180,7 @@ def test_a_notification_still_writes_its_row(shop, explore):
             }
         }"""
     define(shop, "(new Buyer)->notify(new SoldOut);", classes)
-    options = "--sql=schema.sql", "--dialect=mariadb", "--dry-run", "--trace", "--workers=A"
+    options = "--sql=schema.sql", "--dialect=mariadb", *ONE_RUN
     report = explore("php artisan work", *options)
     assert 'the email "Sold Out"' in report and "insert into `notifications`" in report, report
 

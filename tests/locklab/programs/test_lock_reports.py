@@ -59,9 +59,10 @@ client.incr("n")
     assert result.verdict is Verdict.HOLDS and result.time_passed, result
 
 
-@needs_libraries
-def test_work_that_outlasts_the_ttl_never_passes_and_is_named(current_php_on_path, php):
-    worker = php(SYMFONY + "$n = $redis->get('n'); sleep(90); $redis->set('n', $n + 1);")
+@pytest.mark.needs("php", "virtual-time")
+def test_work_that_outlasts_the_ttl_never_passes_and_is_named(php):
+    worker = php("""$redis->set('k', $name, ['nx', 'ex' => 60]) or exit;
+        $n = $redis->get('n'); sleep(90); $redis->set('n', $n + 1); $redis->del('k');""")
     without_pauses = explore(worker, check=serializable_outcome, pauses=0)
     assert without_pauses.cause.reason is Reason.LEASE_OUTLASTED
     found = diagnose(explore(worker, check=serializable_outcome, first=True).counterexample.trace)

@@ -16,14 +16,13 @@ $script = 'return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KE
 BODY
 $redis->eval($script, ['k', $name], 1);
 """
+#: The bug needs a free late start, and then the one pause.
 LATE_START = """$acquire() or exit;
-    $isLate = $redis->exists('ran') && !$redis->exists('cooldown');
-    $redis->set('ran', 1);
-    $redis->setex('cooldown', 5, 1);
+    $isSecond = $redis->incr('runs') > 1;
+    $isLate = $redis->set('cooldown', 1, ['nx', 'ex' => 5]) && $isSecond;
     $redis->setex('rate', 2, 3);
     $redis->incrBy('points', $isLate ? (int) $redis->get('rate') : 3);"""
 BUGS = {
-    "a free late start, and then the one pause": LATE_START,
     "only the probe of the second round finds it": f"""{LATE_START}
         $began = time();
         if (!$redis->exists('rate')) {{

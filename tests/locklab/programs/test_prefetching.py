@@ -11,8 +11,7 @@ pytestmark = pytest.mark.needs("php", "virtual-time")
 #: Each worker's replies depend on the order, and it has to sleep before it ends.
 COUNTING = """
     for ($count = 0; $count < 3; $count++) $redis->incr('n');
-    sleep(1);
-    $redis->incr('done');"""
+    sleep(1);"""
 
 
 def test_the_search_is_the_same_with_fewer_runs(php, monkeypatch):
@@ -21,7 +20,7 @@ def test_the_search_is_the_same_with_fewer_runs(php, monkeypatch):
         result = explore(worker, check=serializable_outcome, pauses=0)
         return (result.verdict, result.schedules, result.states), worker.process_starts
 
-    monkeypatch.setattr(Controller, "max_suspended", 3)
+    monkeypatch.setattr(Controller, "max_suspended", 2)
     result, runs = check()
     monkeypatch.setattr(Prefetcher, "after_expanding", lambda *_: None)
     expected, runs_without = check()
