@@ -73,8 +73,6 @@ class PhpWorker(ExternalWorker):
     """
 
     may_stay_idle = True
-    #: Starting PHP is the main cost of grading, and the file stays the same in every scenario.
-    keeps_recordings = True
 
     def __init__(
         self,
