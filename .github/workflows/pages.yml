@@ -18,8 +18,8 @@ defaults:
     shell: bash
 
 jobs:
-  # Only the tests of the site and the browser, with locked packages on a stable Debian, so that a new release of
-  # Laravel or a problem on another platform cannot keep a course from being published.
+  # Only the tests of the site and the browser, with locked packages on a stable Debian, so that a
+  # new release of Laravel or a problem on another platform cannot keep a course from being published.
   test:
     runs-on: ubuntu-26.04
     container:

@@ -1,6 +1,5 @@
 """The library audit, and its published results in docs/audit.md."""
 
-import gc
 import re
 import sys
 from pathlib import Path
@@ -10,13 +9,6 @@ import pytest
 from lockcourse.bugs.audit import LIBRARIES, QUESTIONS, ask, audit, installed
 
 PAGE = Path(__file__).parents[3] / "docs" / "audit.md"
-
-
-@pytest.fixture(scope="module", autouse=True)
-def quick_collections():
-    """Each search ends with a full collection, which need not scan what earlier tests have left."""
-    gc.collect()
-    gc.freeze()
 
 
 def without_versions(text):

@@ -135,7 +135,10 @@ def _programs(file: Path, workers: str) -> dict[str, Any]:
     name, *types = re.findall(r"(?:function |\(|, )(\w+)", functions(file)[0].lines[0])
     create = PhpAnswer(file).function(name, *filter(None, map(_CONNECTIONS.get, types)))
     arguments = _ARGUMENTS.get(name, {})
-    return {worker: create(*arguments.get(worker, ())) for worker in workers}
+    programs: dict[str, Any] = {worker: create(*arguments.get(worker, ())) for worker in workers}
+    for program in programs.values():
+        program.keeps_recordings = True  # `capture` follows them.
+    return programs
 
 
 def _behaviour(stepper: Stepper) -> list[str]:
