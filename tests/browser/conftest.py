@@ -33,6 +33,7 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from lockcourse.command.checkup import chromium
 from lockcourse.workbook import opening
+from lockcourse.workbook.files import MODE_VARIABLE
 from tests.browser import website
 from tests.browser.firefox import Firefox, firefox
 from tests.lockcourse.workbook.outputs import strip_outputs
@@ -296,6 +297,7 @@ def running(command: list[str], folder: Path, log: Path) -> Iterator[subprocess.
     places = ("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR", "IPYTHONDIR")
     environment = os.environ | {name: str(folder / name.lower()) for name in places}
     environment |= opening.jupyter_environment()
+    environment.pop(MODE_VARIABLE, None)  # With --nbval, the kernels would save no progress.
     environment["JUPYTERLAB_SETTINGS_DIR"] = str(folder / "settings")
     environment["JUPYTERLAB_WORKSPACES_DIR"] = str(folder / "workspaces")
     with log.open("w") as output:
