@@ -11,6 +11,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     in_each_language,
     in_one_language,
     is_adapted,
+    is_first_of_its_kind,
     rendered,
     requirements,
     scenario,
@@ -38,8 +39,13 @@ def changes_case(pattern, mutant, case):
 
 
 def is_always_swept(pattern, case, language, database):
-    """Each language with code of its own, on the last database, which is usually SQLite."""
-    return database == stacks(pattern, case)[-1][1] and not is_adapted(pattern, language)
+    """A listing's first case in each language with code of its own, and the others on Laravel.
+
+    They run on the last database, which is usually SQLite.
+    """
+    is_own_subject = language == "laravel" or is_first_of_its_kind(pattern, case)
+    is_last_database = database == stacks(pattern, case)[-1][1]
+    return is_own_subject and is_last_database and not is_adapted(pattern, language)
 
 
 def sweep_marks(pattern, case, *stack):
