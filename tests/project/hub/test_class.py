@@ -1,7 +1,8 @@
 """Learners share a real JupyterHub that runs the files in container/jupyterhub/.
 
 The hub, its proxy, its authenticator and DockerSpawner are real. Docker is not: see `engine.py`
-and `image.py`. With `--all -s` and LOCKLAB_LEARNERS=5, they print the figures of docs/jupyterhub.md.
+and `image.py`. With `--all -s` and LOCKLAB_LEARNERS=5, the tests print the figures of
+docs/jupyterhub.md.
 """
 
 import contextlib
