@@ -80,6 +80,16 @@ def test_a_closed_stepper_switches_too_without_being_opened(monkeypatch):
     assert "def buy" in text(closed) and closed.shows("A returned True")
 
 
+def test_a_closed_stepper_without_php_does_not_stop_the_switch(monkeypatch):
+    monkeypatch.setattr(stepper, "_OPEN_VIEWS_MAX", 1)
+    closed, latest = screen("A"), open_stepper()
+    latest.click("Show PHP")
+    assert "function buy" in text(latest) and not latest.shows("Error")
+    assert stepper._NO_PHP in closed.report.value
+    latest.click("Show Python")
+    assert stepper._NO_PHP not in closed.report.value
+
+
 def test_a_stepper_that_could_not_be_drawn_does_not_stop_the_switch(monkeypatch):
     monkeypatch.setattr(stepper, "_OPEN_VIEWS_MAX", 1)
     broken = open_stepper()
