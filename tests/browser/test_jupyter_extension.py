@@ -20,6 +20,10 @@ pytestmark = pytest.mark.browser
 PANEL = "jupyterapp.shell.currentWidget"
 LAPTOP = {"width": 1366, "height": 768}
 OPEN = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
+CLOSE_ALL = """async () => {
+    for (const widget of [...jupyterapp.shell.widgets("main")]) widget.context && widget.dispose();
+    await jupyterapp.commands.execute("apputils:dismiss-notification");  // without an ID, all
+}"""
 NOTE = "To continue, choose Run > Run All Cells."
 FOLDED = {"jupyter": {"source_hidden": True}}
 PROSE = "A paragraph.\n\n" * 40
@@ -37,6 +41,7 @@ SLOW_REQUESTS = """() => {
         const end = performance.now() + 300;
         while (performance.now() < end);
     };
+    window.restoreSpeed = () => { WebSocket.prototype.send = send; };
 }"""
 TIMELINE = """
 def count(me):
@@ -64,11 +69,48 @@ def server(request, program):
     server.end_kernels()
 
 
-@pytest.fixture
-def page(browser, server):
+@pytest.fixture(scope="module")
+def context(browser):
     with browser.new_context(viewport=LAPTOP) as context:
         context.set_default_timeout(1000 * SECONDS)
-        yield context.new_page()
+        yield context
+
+
+@pytest.fixture
+def page(context, server):
+    """JupyterLab takes seconds to load, so its tab stays open for the next test."""
+    page = context.pages[0] if context.pages else context.new_page()
+    if not page.url.startswith(server.address):
+        page.goto("about:blank")
+    yield page
+    for other in context.pages[1:]:
+        other.close()
+    page.unroute_all()
+    if is_lab(page):
+        page.evaluate(CLOSE_ALL)
+        page.set_viewport_size(LAPTOP)
+    else:
+        page.close()
+
+
+def is_lab(page):
+    return "/lab/" in page.url
+
+
+def reopen(page):
+    if is_lab(page):
+        path = page.evaluate(f"{PANEL}.context.path")
+        page.evaluate(CLOSE_ALL)
+        page.evaluate(OPEN, path)
+    else:
+        page.reload()
+
+
+@pytest.fixture
+def clone(server, tmp_path):
+    for name in ("docs", "notebooks", "my-notebooks"):
+        (server.root / tmp_path.name / name).mkdir(parents=True)
+    return server.root / tmp_path.name
 
 
 @pytest.fixture
@@ -77,18 +119,15 @@ def open_chapter(page, server, program, clone):
         for folder in ("notebooks", "my-notebooks"):
             content = new_notebook(cells=list(cells), metadata=METADATA)
             nbformat.write(content, clone / folder / "01.ipynb")
-        view = f"lab/workspaces/{clone.name}/tree" if program == "lab_server" else "notebooks"
-        page.goto(f"{server.address}/{view}/{clone.name}/my-notebooks/01.ipynb?token={TOKEN}")
+        path = f"{clone.name}/my-notebooks/01.ipynb"
+        if is_lab(page):
+            page.evaluate(OPEN, path)
+        else:
+            view = f"lab/workspaces/{clone.name}/tree" if program == "lab_server" else "notebooks"
+            page.goto(f"{server.address}/{view}/{path}?token={TOKEN}")
         page.wait_for_function(READY)
 
     return open_with
-
-
-@pytest.fixture
-def clone(server, tmp_path):
-    for name in ("docs", "notebooks", "my-notebooks"):
-        (server.root / tmp_path.name / name).mkdir(parents=True)
-    return server.root / tmp_path.name
 
 
 def saved_widget():
@@ -216,12 +255,21 @@ def test_a_reset_shows_in_the_open_notebook_but_keeps_unsaved_edits(page, open_c
     assert not file.with_name("01.old-4.ipynb").exists()
 
 
-def test_a_win_and_the_language_survive_a_restart(page, open_chapter, clone):
+def test_a_restart_shows_a_widgets_fallback_and_keeps_the_win_and_the_language(
+    page, open_chapter, clone
+):
     (clone / "my-notebooks" / RECORD).touch()
     hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
     ids = ("setup", "no-lock", "naive-lock", "challenge-naive")
-    open_chapter(new_code_cell("\n".join(cell.source for cell in hour.cells if cell.id in ids)))
+    source = "\n".join(cell.source for cell in hour.cells if cell.id in ids)
+    open_chapter(saved_widget(), new_code_cell(source, metadata=FOLDED))
+    page.get_by_text("Run the notebook to vote.").wait_for()
     page.evaluate(RUN_ALL)
+    page.get_by_role("button", name="Show PHP").wait_for()
+    page.wait_for_function(READY)
+    expect(page.get_by_text(NOTE)).to_have_count(0)
+    page.evaluate(f"{PANEL}.context.save()")
+    reopen(page)  # The kernel still has the widget.
     page.get_by_role("button", name="Show PHP").click()
     expect(page.get_by_role("button", name="Show Python")).to_be_visible()
     page.get_by_label("Schedule", exact=True).fill("A B " * 5)
@@ -230,29 +278,11 @@ def test_a_win_and_the_language_survive_a_restart(page, open_chapter, clone):
 
     page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
     expect(page.get_by_text(NOTE)).to_contain_text("Solved before")
+    expect(page.get_by_text("Error displaying widget")).to_have_count(0)
+    assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted")
     page.wait_for_function(READY)
     page.evaluate(RUN_ALL)
     expect(page.get_by_role("button", name="Show Python")).to_be_visible()
-
-
-def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, open_chapter):
-    note, button = page.get_by_text(NOTE), page.get_by_role("button", name="A: GET")
-    open_chapter(saved_widget(), new_code_cell(STEPPER))
-    page.get_by_text("Run the notebook to vote.").wait_for()
-    page.evaluate(RUN_ALL)
-    button.wait_for()
-    page.wait_for_function(READY)
-    expect(note).to_have_count(0)
-    page.evaluate(f"{PANEL}.context.save()")
-    page.reload()
-    button.click()
-    page.get_by_role("button", name="A: SET").wait_for()
-
-    page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
-    note.wait_for()
-    expect(page.get_by_text("Possible next steps")).to_be_visible()
-    expect(page.get_by_text("Error displaying widget")).to_have_count(0)
-    assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted")
 
 
 @pytest.mark.parametrize("program", ["lab_server"])  # Jupyter Notebook edits it in another tab
@@ -311,7 +341,7 @@ def test_run_all_keeps_the_readers_place_and_announces_a_failure(page, open_chap
     }}""",
         polling=200,
     )
-    page.reload()
+    reopen(page)
     expect(page.locator(".jp-Cell.jp-mod-active")).to_contain_text("A paragraph.")
     expect(page.locator(".jp-Cell.jp-mod-active")).to_be_in_viewport()
 
@@ -323,6 +353,7 @@ def check_that_an_error_stops_cells_that_reach_the_kernel_late(page):
     run_from_the_menu(page)
     notices = page.get_by_role("alert")
     expect(notices).to_contain_text(["SyntaxError, so the cells below it did not run"])
+    page.evaluate("restoreSpeed()")
     assert [bool(cell["count"]) for cell in page.evaluate(CELLS)] == [True, False, False]
     expect(page.get_by_text("[*]")).to_have_count(0)
     expect(page.locator(".jp-Notebook-ExecutionIndicator")).to_have_attribute("data-status", "idle")
@@ -495,7 +526,7 @@ def test_a_link_to_a_former_section_shows_its_anchor(page, open_chapter, clone):
     target = new_notebook(cells=[new_markdown_cell(text) for text in cells], metadata=METADATA)
     nbformat.write(target, clone / "my-notebooks" / "02.ipynb")
     open_chapter(new_markdown_cell("[The old link](02.ipynb#Former-section)"))
-    if "/lab/" not in page.url:  # Notebook opens each file in a tab of its own.
+    if not is_lab(page):  # Notebook opens each file in a tab of its own.
         page.goto(page.url.partition("01.ipynb")[0] + "02.ipynb#Former-section")
     else:
         page.get_by_role("link", name="The old link").click()
