@@ -1,5 +1,7 @@
 """Run every pattern's scenario in every language, on every database that it is offered for."""
 
+import functools
+
 import pytest
 
 from lockcourse.checklist.code.folders import code_ids
@@ -26,26 +28,31 @@ from tests.lockcourse.checklist.views import load_timeline
 pytestmark = pytest.mark.slow
 
 
-def mutant_stack(pattern, mutant):
-    return mutant.language, mutant.database or databases(pattern)[-1]
+def mutant_run(pattern, mutant):
+    """Return the case that a mutant must fail, and its language and database."""
+    stack = mutant.language, mutant.database or databases(pattern)[-1]
+    for case in scenario(pattern)["CASES"]:
+        if mutant.case in ("", case.name) and stack in stacks(pattern, case):
+            code = rendered(pattern, *stack, case.variant)
+            if mutant.old in code.source + code.addition + code.schema + code.migration:
+                return case, *stack
+    raise LookupError(f"No case of {pattern} runs code that {mutant} changes.")
 
 
-def changes_case(pattern, mutant, case):
-    stack = mutant_stack(pattern, mutant)
-    if stack not in stacks(pattern, case):
-        return False
-    code = rendered(pattern, *stack, case.variant)
-    return mutant.old in code.source + code.addition + code.schema + code.migration
+@functools.cache
+def mutant_runs(pattern):
+    return [mutant_run(pattern, mutant) for mutant in scenario(pattern)["MUTANTS"]]
 
 
 def is_always_swept(pattern, case, language, database):
-    """A listing's first case in each language with code of its own, and the others on Laravel.
+    """A listing's first case in each language with code of its own, and wherever a mutant fails.
 
-    They run on the last database, which is usually SQLite.
+    The first case runs on the last database, which is usually SQLite. The second rule ensures that
+    CI would fail if the real listing had a mutant's mistake.
     """
-    is_own_subject = language == "laravel" or is_first_of_its_kind(pattern, case)
+    is_own_code = is_first_of_its_kind(pattern, case) and not is_adapted(pattern, language)
     is_last_database = database == stacks(pattern, case)[-1][1]
-    return is_own_subject and is_last_database and not is_adapted(pattern, language)
+    return (is_own_code and is_last_database) or (case, language, database) in mutant_runs(pattern)
 
 
 def sweep_marks(pattern, case, *stack):
@@ -78,9 +85,9 @@ def each_run(marks, applies=lambda pattern, case, language, database: True):
 def mutants():
     for pattern in code_ids():
         for index, mutant in enumerate(scenario(pattern)["MUTANTS"]):
-            marks = requirements(*mutant_stack(pattern, mutant))
+            _, *stack = mutant_runs(pattern)[index]
             name = f"{pattern}-{mutant.language}-{index}"
-            yield pytest.param(pattern, mutant, id=name, marks=marks)
+            yield pytest.param(pattern, mutant, id=name, marks=requirements(*stack))
 
 
 TIMELINES = [
@@ -91,7 +98,7 @@ TIMELINES = [
 
 
 def on_the_quickest_stack(pattern, case, *stack):
-    is_quickest = stack[0] == "python" and is_always_swept(pattern, case, *stack)
+    is_quickest = stack == ("python", stacks(pattern, case)[-1][1])
     return [*requirements(*stack), pytest.mark.stack(*stack, preferred=is_quickest)]
 
 
@@ -132,16 +139,11 @@ def test_every_schedule(pattern, case, language, database):
 
 @pytest.mark.parametrize("pattern, mutant", list(mutants()))
 def test_mutant_fails(pattern, mutant):
-    stack = mutant_stack(pattern, mutant)
-    cases = [case for case in scenario(pattern)["CASES"] if changes_case(pattern, mutant, case)]
-    assert cases, f"The rendered code for {stack} does not contain {mutant.old!r}"
-    with pytest.raises((Violation, Misuse)):
-        for case in cases:
-            with Lab(pattern, case, *stack, (mutant.old, mutant.new)) as lab:
-                lab.check_schedules()
-    # The listing must pass where its mutant failed, so that making this mistake would fail in CI.
-    if not is_always_swept(pattern, case, *stack):
-        check(pattern, case, *stack, thorough=False)
+    with (
+        pytest.raises((Violation, Misuse)),
+        Lab(pattern, *mutant_run(pattern, mutant), (mutant.old, mutant.new)) as lab,
+    ):
+        lab.check_schedules()
 
 
 @pytest.mark.parametrize("pattern, database", TIMELINES)

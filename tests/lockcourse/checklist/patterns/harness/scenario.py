@@ -175,3 +175,5 @@ class Mutant:
     new: str
     #: By default, the last database that the pattern offers.
     database: str = ""
+    #: The name of the case that must fail. By default, the first whose code contains `old`.
+    case: str = ""

@@ -42,6 +42,6 @@ CASES = [
     Case("two builds", rebuild, check, workers="AC", symmetric=True),
 ]
 MUTANTS = [
-    Mutant("python", "live < ?", "live <> ?"),
-    Mutant("php", "generation < ?", "generation <> ?"),
+    Mutant("python", "live < ?", "live <> ?", case="two builds"),
+    Mutant("php", "generation < ?", "generation <> ?", case="two builds"),
 ]

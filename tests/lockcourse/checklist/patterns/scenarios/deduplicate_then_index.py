@@ -141,15 +141,18 @@ CASES = [
 ]
 MUTANTS = [
     Mutant("laravel", "UNIQUE INDEX", "INDEX"),
-    Mutant("laravel", "isset($rows[$keepId]->deleted_at)", "false"),
+    Mutant("laravel", "isset($rows[$keepId]->deleted_at)", "false", case="soft_deleted"),
     Mutant(
         "python", "UPDATE orders SET user_id = ? WHERE", "DELETE FROM orders WHERE user_id = ? OR"
     ),
     Mutant("php", "UNIQUE INDEX", "INDEX"),
-    Mutant("python", 'user.get("deleted_at") is not None', "False"),
-    Mutant("php", "isSoftDeleted($db, $keepId)", "false", "mysql"),
+    Mutant("python", 'user.get("deleted_at") is not None', "False", case="soft_deleted"),
+    Mutant("php", "isSoftDeleted($db, $keepId)", "false", "mysql", case="soft_deleted"),
     Mutant(
-        "php", "merged_users SELECT k.id, d.*", "merged_users (merged_into, id) SELECT k.id, d.id"
+        "php",
+        "merged_users SELECT k.id, d.*",
+        "merged_users (merged_into, id) SELECT k.id, d.id",
+        case="soft_deleted",
     ),
-    Mutant("django", 'user.get("deleted_at") is not None', "False"),
+    Mutant("django", 'user.get("deleted_at") is not None', "False", case="soft_deleted"),
 ]

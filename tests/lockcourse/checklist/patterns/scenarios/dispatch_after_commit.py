@@ -93,6 +93,12 @@ MUTANTS = [
     Mutant("php", "transaction($db, f", "$dispatch($orderId); transaction($db, f"),
     Mutant("laravel", "DB::transaction(f", "Http::post('https://a.test'); DB::transaction(f"),
     # Acknowledge an event whose row is missing.
-    Mutant("php", "if ($order === null) {", "if ($order === null) { return;", "mysql"),
+    Mutant(
+        "php",
+        "if ($order === null) {",
+        "if ($order === null) { return;",
+        "mysql",
+        case="early_webhook",
+    ),
     Mutant("django", "# Make the order", "requests.post(settings.PROVIDER_URL, timeout=1) #"),
 ]

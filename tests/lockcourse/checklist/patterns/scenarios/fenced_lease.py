@@ -90,4 +90,7 @@ CASES = [
     # Sweeping pauses is slow, so test_queues_and_leases.py covers takeovers on the servers.
     case("pause", run, variant="skip", expire=expire, naive=None, databases=["sqlite"]),
 ]
-MUTANTS = [Mutant(language, "token = token + 1", "token = 1") for language in ("python", "php")]
+MUTANTS = [
+    Mutant(language, "token = token + 1", "token = 1", case="pause")
+    for language in ("python", "php")
+]

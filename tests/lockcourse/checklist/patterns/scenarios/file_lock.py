@@ -101,6 +101,6 @@ MUTANTS = [
     Mutant("python", "if not os.path.exists(path):  #", "if True:  #"),
     Mutant("php", "!file_exists($path)", "true"),
     Mutant("python", "job.requeue(RETRY_SECONDS)", "job.acknowledge()"),
-    Mutant("python", ".{slot}", ""),
+    Mutant("python", ".{slot}", "", case="two slots"),
     Mutant("php", "LOCK_EX", "LOCK_SH"),
 ]

@@ -75,8 +75,8 @@ MUTANTS = [
     Mutant("laravel", "->where('token', $token)", ""),
     Mutant("python", "AND token = ?", "AND ? IS NOT NULL"),
     Mutant("php", "? 'done' : 'busy'", "? 'done' : 'done'"),
-    Mutant("python", "if result is False:", "if False:"),
-    Mutant("php", "$save() === false", "$save() === 0"),
+    Mutant("python", "if result is False:", "if False:", case="failed_job"),
+    Mutant("php", "$save() === false", "$save() === 0", case="failed_job"),
 ]
 
 

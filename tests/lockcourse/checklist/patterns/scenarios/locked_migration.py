@@ -74,8 +74,8 @@ CASES = [
     Case("tool_fails", deploy_with_tool, check, setup_tool, workers="CA", databases=SERVERS),
 ]
 MUTANTS = [
-    Mutant("python", "is not True", "is False", "postgresql"),
-    Mutant("php", "!== true", "=== false", "mysql"),
+    Mutant("python", "is not True", "is False", "postgresql", case="tool_fails"),
+    Mutant("php", "!== true", "=== false", "mysql", case="tool_fails"),
     Mutant("python", "cursor.rowcount == 1", "True"),
     Mutant("php", "$row && !$row[0]", "false", "mariadb"),
 ]

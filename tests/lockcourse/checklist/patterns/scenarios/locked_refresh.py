@@ -81,8 +81,10 @@ CASES = [
 ]
 MUTANTS = [
     Mutant("python", "        if is_usable:", "        if False:"),
-    Mutant("python", " and access_token != rejected", ""),
-    Mutant("php", "$tokens->access_token !== $rejected", "$rejected === null"),
+    Mutant("python", " and access_token != rejected", "", case="rejected early"),
+    Mutant(
+        "php", "$tokens->access_token !== $rejected", "$rejected === null", case="rejected early"
+    ),
     Mutant("php", " FOR UPDATE", "", "mysql"),
     Mutant("laravel", "->lockForUpdate()", "", "mysql"),
     Mutant("django", ".select_for_update()", "", "postgresql"),

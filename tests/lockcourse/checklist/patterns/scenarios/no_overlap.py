@@ -137,13 +137,15 @@ MUTANTS = [
     Mutant("python", " FOR UPDATE", "", "mysql"),
     Mutant("python", "ends_at) WITH &&", "ends_at) WITH =", "postgresql"),
     Mutant("php", " WHERE (cancelled_at IS NULL)", "", "postgresql"),
-    Mutant("laravel", "ends_at) WITH &&", "ends_at) WITH =", "postgresql"),
+    Mutant("laravel", "ends_at) WITH &&", "ends_at) WITH =", "postgresql", case="other_program"),
     Mutant("php", " FOR UPDATE", "", "mysql"),
     Mutant("php", " AND cancelled_at IS NULL LIMIT", " LIMIT"),
-    Mutant("python", ' AND held_until IS NOT NULL",', '",'),
-    Mutant("laravel", "'held_until')->whereNull('cancelled_at')", "'held_until')"),
+    Mutant("python", ' AND held_until IS NOT NULL",', '",', case="late_payment"),
+    Mutant(
+        "laravel", "'held_until')->whereNull('cancelled_at')", "'held_until')", case="late_payment"
+    ),
     Mutant("django", ".select_for_update()", "", "mysql"),
-    Mutant("django", "if booking.held_until:", "if True:"),
+    Mutant("django", "if booking.held_until:", "if True:", case="late_payment"),
     Mutant("symfony", " FOR UPDATE", "", "mysql"),
-    Mutant("symfony", "NOT NULL AND cancelled_at IS NULL", "NOT NULL"),
+    Mutant("symfony", "NOT NULL AND cancelled_at IS NULL", "NOT NULL", case="late_payment"),
 ]

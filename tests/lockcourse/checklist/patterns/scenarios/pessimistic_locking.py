@@ -102,10 +102,10 @@ CASES = [
 MUTANTS = [
     Mutant("python", " FOR UPDATE", "", "postgresql"),
     Mutant("php", " FOR UPDATE", "", "mysql"),
-    Mutant("laravel", "->lockForUpdate()", "", "mysql"),
+    Mutant("laravel", "->lockForUpdate()", "", "mysql", case="any_change"),
     Mutant("laravel", "::lockForUpdate()", "::query()", "mysql"),
     Mutant("django", ".select_for_update()", "", "postgresql"),
-    Mutant("python", "result is False", "False"),
-    Mutant("laravel", "$result === false", "false"),
+    Mutant("python", "result is False", "False", case="transfers"),
+    Mutant("laravel", "$result === false", "false", case="transfers"),
     Mutant("symfony", ", LockMode::PESSIMISTIC_WRITE", "", "mysql"),
 ]

@@ -82,7 +82,7 @@ CASES = [
     case("counter", with_counter, variant="counter", check=check_counter, naive=naive_redis),
 ]
 MUTANTS = [
-    Mutant("python", " if at > now - WINDOW_SECONDS", ""),
+    Mutant("python", " if at > now - WINDOW_SECONDS", "", case="old call"),
     Mutant("php", ">= tonumber(ARGV[1])", "> tonumber(ARGV[1])"),
     Mutant("python", "KEYS[1]) < 0", "KEYS[1]) > 0"),
 ]

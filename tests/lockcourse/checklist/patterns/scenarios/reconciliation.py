@@ -185,15 +185,16 @@ MUTANTS = [
     Mutant("laravel", "$settled && ", ""),
     Mutant("python", "not settled or ", ""),
     Mutant("python", "provider.look_up(reference)", '"missing"'),
-    Mutant("python", "reference.startswith(prefix)", "True"),
+    Mutant("python", "reference.startswith(prefix)", "True", case="lost_request"),
     Mutant("php", "$claim->rowCount() === 1", "true"),
-    Mutant("php", "$update->execute([$outcome,", "$update->execute(['done',"),
-    Mutant("php", "reference = ? AND status = 'pending'", "reference = ?"),
-    Mutant("php", "?->status === 'rejected'", " !== null"),
+    Mutant("php", "$update->execute([$outcome,", "$update->execute(['done',", case="rejected"),
+    Mutant("php", "reference = ? AND status = 'pending'", "reference = ?", case="no_fault"),
+    Mutant("php", "?->status === 'rejected'", " !== null", case="second_attempt"),
     Mutant(
         "php",
         "$provider->send($reference, $request->payload)",
         "$provider->send($reference, $request->payload) ? 'done' : 'rejected'",
+        case="rejected",
     ),
 ]
 

@@ -53,6 +53,6 @@ CASES = [
 ]
 MUTANTS = [
     Mutant("python", "redis.call('EXISTS', KEYS[2]) == 1", "false"),
-    Mutant("python", "bool(redis.exists(done_key))", "False"),
+    Mutant("python", "bool(redis.exists(done_key))", "False", case="decline"),
     Mutant("php", "~= ARGV[1]", "== nil"),
 ]

@@ -131,9 +131,9 @@ MUTANTS = [
     Mutant("python", "job.requeue(RETRY_SECONDS)", "job.acknowledge()"),
     Mutant("php", "redis.call('GET', KEYS[1]) == ARGV[1]", "true"),
     Mutant("laravel", "$job->release(RETRY_SECONDS);", ""),
-    Mutant("python", "is False", "is ..."),
-    Mutant("php", ") === false", ") === 0"),
-    Mutant("laravel", ") === false", ") === 0"),
+    Mutant("python", "is False", "is ...", case="failed build"),
+    Mutant("php", ") === false", ") === 0", case="failed build"),
+    Mutant("laravel", ") === false", ") === 0", case="failed build"),
     Mutant("django", "job.apply_async", "lambda: None"),
     Mutant("symfony", "throw new Recoverable", "return; new Recoverable"),
 ]

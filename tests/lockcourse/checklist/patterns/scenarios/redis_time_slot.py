@@ -62,9 +62,9 @@ CASES = [
 ]
 EXITS_AFTER_AN_ERROR = ["php"]  # A cron command, which never uses its connection again.
 MUTANTS = [
-    Mutant("python", ":{slot}", ""),
+    Mutant("python", ":{slot}", "", case="next slot"),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", "->onOneServer()", "->withoutOverlapping()"),
-    Mutant("python", "is False", "is ..."),
+    Mutant("python", "is False", "is ...", case="failure"),
     Mutant("symfony", "autoRelease: false", "autoRelease: true"),
 ]

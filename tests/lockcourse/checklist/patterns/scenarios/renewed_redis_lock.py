@@ -128,8 +128,8 @@ FALSE_IS_VALID = ["is_finished", "unfinished_steps"]
 MUTANTS = [
     Mutant("python", "job.requeue(RETRY_SECONDS)", "job.acknowledge()"),
     Mutant("php", "redis.call('EXPIRE', KEYS[1], ARGV[2])", "1"),
-    Mutant("python", "is False", "is ..."),
-    Mutant("php", "() === false", "() === 0"),
+    Mutant("python", "is False", "is ...", case="failure"),
+    Mutant("php", "() === false", "() === 0", case="failure"),
     Mutant("laravel", "$isOurs = method_exists", "$isOurs = true; fn () => method_exists"),
     Mutant("laravel", "$job->release(RETRY_SECONDS);", ""),
     Mutant("django", "lock.reacquire()", ""),

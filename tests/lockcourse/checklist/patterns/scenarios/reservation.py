@@ -159,11 +159,11 @@ CASES = [
 ]
 MUTANTS = [
     Mutant("django", ", available__gte=quantity", ""),
-    Mutant("python", " FOR UPDATE", "", "postgresql"),
-    Mutant("php", "$status === 'held'", "true"),
-    Mutant("python", "WHERE id = ? AND status = 'held'", "WHERE id = ?"),
+    Mutant("python", " FOR UPDATE", "", "postgresql", case="early_release"),
+    Mutant("php", "$status === 'held'", "true", case="late_payment"),
+    Mutant("python", "WHERE id = ? AND status = 'held'", "WHERE id = ?", case="early_release"),
     Mutant("laravel", "->orderBy('id')->lockForUpdate()", "", "mysql"),
-    Mutant("php", "($update->rowCount() === 1)", "(true)"),
-    Mutant("laravel", "$hold->id, 'status' => 'held'", "$hold->id", "mysql"),
-    Mutant("python", 'status == "expired" and enough', "False"),
+    Mutant("php", "($update->rowCount() === 1)", "(true)", case="early_release"),
+    Mutant("laravel", "$hold->id, 'status' => 'held'", "$hold->id", "mysql", case="early_release"),
+    Mutant("python", 'status == "expired" and enough', "False", case="late_order"),
 ]

@@ -56,9 +56,9 @@ CASES = [
     Case("declines", demote_then_decline, check_rolled_back, setup, workers="A"),
 ]
 MUTANTS = [
-    Mutant("python", "result is False", "False"),
-    Mutant("php", "$result === false", "false"),
-    Mutant("laravel", "$result === false", "false"),
+    Mutant("python", "result is False", "False", case="declines"),
+    Mutant("php", "$result === false", "false", case="declines"),
+    Mutant("laravel", "$result === false", "false", case="declines"),
     Mutant("python", "SERIALIZABLE", "REPEATABLE READ", "postgresql"),
     Mutant("php", "SERIALIZABLE", "REPEATABLE READ", "mysql"),
     Mutant("laravel", "SERIALIZABLE", "REPEATABLE READ", "mysql"),

@@ -90,7 +90,7 @@ MUTANTS = [
     Mutant("python", " or row[0] != contents", ""),
     Mutant("php", " FOR UPDATE", "", "postgresql"),
     Mutant("laravel", "lockForUpdate()->", "", "mysql"),
-    Mutant("laravel", "if ($saved)", "if (true)"),
+    Mutant("laravel", "if ($saved)", "if (true)", case="recalculates"),
     Mutant("django", "!= before.contents", "is None"),
     Mutant("django", ".select_for_update()", "", "postgresql"),
 ]

@@ -88,7 +88,7 @@ MUTANTS = [
     Mutant("python", "if value is None:", "if True:"),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", '"lock:$key"', "bin2hex(random_bytes(16))"),
-    Mutant("php", "!is_string($value)", "false"),
+    Mutant("php", "!is_string($value)", "false", case="failure"),
     Mutant("symfony", "return $cache->get($key, $compute, beta: 0)", "return $compute()"),
     Mutant("symfony", "$lock->acquire()", "true"),
 ]

@@ -87,8 +87,13 @@ CASES = [
 MUTANTS = [
     Mutant("django", 'F("version") + 1', "1"),
     Mutant("laravel", "version + 1", "version"),
-    Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send"),
-    Mutant("php", "callOrThrow($send", "call_user_func($send"),
+    Mutant(
+        "python",
+        "call_or_raise(send",
+        "(lambda f, *values: f(*values))(send",
+        case="scheduled_push",
+    ),
+    Mutant("php", "callOrThrow($send", "call_user_func($send", case="scheduled_push"),
     Mutant("python", "version == sent_version", "True"),
     Mutant("php", "version + 1", "version"),
 ]

@@ -63,8 +63,8 @@ CASES = [
 MUTANTS = [
     Mutant("laravel", "->lockForUpdate()", "", "mysql"),
     Mutant("django", ".select_for_update()", "", "postgresql"),
-    Mutant("python", " AND deleted_at IS NULL", ""),
-    Mutant("php", " AND deleted_at IS NULL", ""),
+    Mutant("python", " AND deleted_at IS NULL", "", case="deleted_order"),
+    Mutant("php", " AND deleted_at IS NULL", "", case="deleted_order"),
     Mutant("python", " AND status = 'pending'", ""),
     Mutant("php", " AND status = 'pending'", ""),
 ]

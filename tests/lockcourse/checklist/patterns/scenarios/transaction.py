@@ -56,11 +56,11 @@ CASES = [
     Case("gives_up", give_up_halfway, check_rolled_back, setup, workers="A"),
 ]
 MUTANTS = [
-    Mutant("python", "result is False", "False"),
-    Mutant("php", "$result === false", "false"),
-    Mutant("laravel", "$result === false", "false"),
+    Mutant("python", "result is False", "False", case="gives_up"),
+    Mutant("php", "$result === false", "false", case="gives_up"),
+    Mutant("laravel", "$result === false", "false", case="gives_up"),
     Mutant("python", ", transaction(db):", ":"),
     Mutant("php", "return transaction($db, ", "return call_user_func("),
     Mutant("laravel", "DB::transaction(", "(fn ($work, $attempts) => $work())("),
-    Mutant("django", "result is False", "False"),
+    Mutant("django", "result is False", "False", case="gives_up"),
 ]

@@ -57,9 +57,9 @@ CASES = [
     ),
 ]
 MUTANTS = [
-    Mutant("python", "and delta != 0", "and False"),
-    Mutant("php", "$delta !== 0", "false"),
-    Mutant("laravel", "$delta !== 0", "false"),
+    Mutant("python", "and delta != 0", "and False", case="redelivery"),
+    Mutant("php", "$delta !== 0", "false", case="redelivery"),
+    Mutant("laravel", "$delta !== 0", "false", case="redelivery"),
     Mutant("python", "COALESCE(views, 0) + ", ""),
     Mutant("php", "COALESCE(views, 0) + ", ""),
     Mutant("laravel", "COALESCE(views, 0) + ", ""),

@@ -102,8 +102,8 @@ MUTANTS = [
     Mutant("django", ", claimed_by=None", ""),
     Mutant("symfony", " AND claimed_by IS NULL", ""),
     Mutant("laravel", "->where('claimed_by', $userId)", ""),
-    Mutant("laravel", "->lockForUpdate()", "", "mysql"),
-    Mutant("php", "? FOR UPDATE", "?", "mysql"),
-    Mutant("symfony", "? FOR UPDATE", "?", "mysql"),
-    Mutant("python", "%s FOR UPDATE", "%s", "mysql"),
+    Mutant("laravel", "->lockForUpdate()", "", "mysql", case="own_retry"),
+    Mutant("php", "? FOR UPDATE", "?", "mysql", case="own_retry"),
+    Mutant("symfony", "? FOR UPDATE", "?", "mysql", case="own_retry"),
+    Mutant("python", "%s FOR UPDATE", "%s", "mysql", case="own_retry"),
 ]

@@ -103,8 +103,8 @@ MUTANTS = [
     Mutant("python", " FOR UPDATE", "", "postgresql"),
     Mutant("php", " FOR UPDATE", "", "mysql"),
     Mutant("laravel", "::lockForUpdate()", "::query()", "mysql"),
-    Mutant("php", "used < max_uses", "TRUE"),
-    Mutant("laravel", "'already_redeemed'", "'redeemed'"),
-    Mutant("php", "$delete->rowCount() === 0", "false"),
+    Mutant("php", "used < max_uses", "TRUE", case="last_use"),
+    Mutant("laravel", "'already_redeemed'", "'redeemed'", case="repeated_id"),
+    Mutant("php", "$delete->rowCount() === 0", "false", case="cancelled_twice"),
     Mutant("django", ".select_for_update()", "", "postgresql"),
 ]

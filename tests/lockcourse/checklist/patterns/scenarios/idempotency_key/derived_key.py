@@ -58,9 +58,9 @@ CASES = [
     Case("failed_call", check_out_after_failure, check, setup, workers="A"),
 ]
 MUTANTS = [
-    Mutant("django", 'Q(customer_id=None) | Q(customer_id="")', ""),
+    Mutant("django", 'Q(customer_id=None) | Q(customer_id="")', "", case="expired_key"),
     Mutant("python", 'f"customer-for-user-{user_id}"', "None"),
-    Mutant("php", " AND customer_id IS NULL", ""),
-    Mutant("laravel", "->whereNull('customer_id')", ""),
-    Mutant("laravel", "!is_string($created)", "false"),
+    Mutant("php", " AND customer_id IS NULL", "", case="expired_key"),
+    Mutant("laravel", "->whereNull('customer_id')", "", case="expired_key"),
+    Mutant("laravel", "!is_string($created)", "false", case="failed_call"),
 ]

@@ -67,5 +67,5 @@ CASES = [
 MUTANTS = [
     Mutant("python", "redis.getdel(", "redis.get("),
     Mutant("php", "'GETDEL'", "'GET'"),
-    Mutant("php", "~= ARGV[1]", "== false"),
+    Mutant("php", "~= ARGV[1]", "== false", case="new_code"),
 ]

@@ -54,7 +54,7 @@ MUTANTS = [
     Mutant("python", "nx=True, ", ""),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", "    return true;", "$marker->release(); return true;"),
-    Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send"),
-    Mutant("php", "callOrThrow($send", "call_user_func($send"),
-    Mutant("laravel", "->throw();", ";"),
+    Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send", case="failure"),
+    Mutant("php", "callOrThrow($send", "call_user_func($send", case="failure"),
+    Mutant("laravel", "->throw();", ";", case="failure"),
 ]

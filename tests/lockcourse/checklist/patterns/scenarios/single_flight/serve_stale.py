@@ -79,7 +79,7 @@ MUTANTS = [
     Mutant("python", "if value is None or not is_fresh:", "if True:"),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", "$lock->get()", "true"),
-    Mutant("php", "!is_string($value)", "false"),
-    Mutant("laravel", "$compute() ?? throw", "$compute();"),
+    Mutant("php", "!is_string($value)", "false", case="failure"),
+    Mutant("laravel", "$compute() ?? throw", "$compute();", case="failure"),
     Mutant("symfony", "!$marker->isHit()", "true"),
 ]

@@ -53,7 +53,7 @@ CASES = [
     Case("redelivery", run_batch_with_a_redelivery, check, create_summaries, workers="A"),
 ]
 MUTANTS = [
-    Mutant("python", " AND done = 0", ""),
+    Mutant("python", " AND done = 0", "", case="redelivery"),
     Mutant("php", "$isLast && ", ""),
-    Mutant("laravel", "$marked === 0", "false"),
+    Mutant("laravel", "$marked === 0", "false", case="redelivery"),
 ]

@@ -56,7 +56,9 @@ CASES = [
     Case("expiry_job", expire_or_pay, check_one_outcome, setup),
 ]
 MUTANTS = [
-    Mutant("laravel", "'cancelled' => ['new',", "'cancelled' => ['paid', 'new',"),
+    Mutant(
+        "laravel", "'cancelled' => ['new',", "'cancelled' => ['paid', 'new',", case="expiry_job"
+    ),
     Mutant("python", "AND status IN", "OR status IN"),
     Mutant("php", "'pending' => ['new']", "'pending' => ['new', 'paid']"),
     Mutant("laravel", "->whereIn('status', $earlier)", ""),

@@ -34,8 +34,8 @@ CASES = [
     replace(NEW_ITEM, name="known_item", worker=import_then_rename, workers="A"),
 ]
 MUTANTS = [
-    Mutant("python", "SET name = ?", "SET name = COALESCE(products.name, ?)"),
+    Mutant("python", "SET name = ?", "SET name = COALESCE(products.name, ?)", case="known_item"),
     Mutant("php", " UNIQUE", "", "mysql"),
-    Mutant("laravel", "['name'],", "['sku'],"),
-    Mutant("django", "update_or_create", "get_or_create"),
+    Mutant("laravel", "['name'],", "['sku'],", case="known_item"),
+    Mutant("django", "update_or_create", "get_or_create", case="known_item"),
 ]

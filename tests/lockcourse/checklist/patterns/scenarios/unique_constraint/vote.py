@@ -62,9 +62,9 @@ CASES = [
     Case("changed_vote", vote_down_or_withdraw, check_score, with_like),
 ]
 MUTANTS = [
-    Mutant("python", "change = -cursor.rowcount", "change = -1"),
+    Mutant("python", "change = -cursor.rowcount", "change = -1", case="unlike"),
     Mutant("php", "return $insert->rowCount();", "return 1;"),
     Mutant("laravel", "->unique(", "->index("),
-    Mutant("laravel", "forceDelete() > 0", "forceDelete() >= 0"),
+    Mutant("laravel", "forceDelete() > 0", "forceDelete() >= 0", case="unlike"),
     Mutant("django", "if changed:", "if True:"),
 ]

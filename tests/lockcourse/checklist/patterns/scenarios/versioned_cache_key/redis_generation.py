@@ -69,5 +69,5 @@ MUTANTS = [
     Mutant("python", "secrets.token_hex(16)", "'1'"),
     Mutant("php", ":$generation:", ":"),
     Mutant("laravel", ":$generation:", ":"),
-    Mutant("php", "!is_string($value)", "false"),
+    Mutant("php", "!is_string($value)", "false", case="failure"),
 ]
