@@ -70,7 +70,9 @@ def caching_php() -> Path:
     }
     options = [f"-dopcache.{name}={value}" for name, value in settings.items()]
     command = shlex.join([str(current_php()), "-c", str(folder / "php.ini"), *options])
-    (folder / "php").write_text(f'#!/bin/sh\nexec {command} "$@"\n', "utf-8")
+    # Huge pages save page faults. Without a terminal's size, Symfony's console would start `stty`.
+    variables = "USE_ZEND_ALLOC_HUGE_PAGES=1 COLUMNS=80 LINES=50"
+    (folder / "php").write_text(f'#!/bin/sh\n{variables} exec {command} "$@"\n', "utf-8")
     (folder / "php").chmod(0o755)
     return folder
 

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from tests.requirements import REQUIREMENTS, ROOT, Tier, is_available
+from tests.requirements import REQUIREMENTS, Tier, is_available
 
 #: Using one of these fixtures implies a requirement, so the test needs no marker for it.
 FIXTURE_NEEDS = {
@@ -23,11 +23,6 @@ FIXTURE_NEEDS = {
     "php": "php",
     "rabbit": "rabbitmq",
 }
-OVER_BUDGET = tuple(
-    line
-    for line in (ROOT / "tests/over_budget.txt").read_text("utf-8").splitlines()
-    if line.startswith("tests/")
-)
 #: Reason -> number of tests that were deselected for that reason.
 DESELECTED = pytest.StashKey[dict[str, int]]()
 
@@ -74,8 +69,6 @@ def classify(item: pytest.Item) -> tuple[Tier, str]:
     ]
     if item.get_closest_marker("slow"):
         reasons.append((Tier.FULL, "marked slow"))
-    if item.nodeid.startswith(OVER_BUDGET):
-        reasons.append((Tier.ALL, "listed in tests/over_budget.txt"))
     return max(reasons, key=lambda reason: reason[0])
 
 

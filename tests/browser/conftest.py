@@ -41,6 +41,7 @@ from tests.project.source import ROOT
 from tests.requirements import firefox_path
 
 TOKEN = "only-for-the-tests"
+SCREEN = {"width": 1280, "height": 720}
 TALLEST = 16_000  # pixels; Chromium draws no taller picture
 SECONDS = 300  # generous timeout for a busy machine
 QUIET = ["--disable-quic", "--disable-background-networking", "--disable-component-update"]
@@ -64,6 +65,11 @@ CELLS = """() => jupyterapp.shell.currentWidget.content.widgets
     }))"""
 
 
+OPEN = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
+CLOSE_ALL = """async () => {
+    for (const widget of [...jupyterapp.shell.widgets("main")]) widget.context && widget.dispose();
+    await jupyterapp.commands.execute("apputils:dismiss-notification");  // without an ID, all
+}"""
 USE_THEME = "theme => jupyterapp.commands.execute('apputils:change-theme', {theme})"
 
 expect.set_options(timeout=1000 * SECONDS)
@@ -316,27 +322,37 @@ def answers(server: Server) -> bool:
         return False
 
 
+@pytest.fixture(scope="module")
+def lab_page(browser: Browser) -> Iterator[Page]:
+    """A tab for all tests of a file, because JupyterLab takes seconds to load."""
+    with browser.new_context() as context:
+        context.set_default_timeout(1000 * SECONDS)
+        yield context.new_page()
+
+
 @pytest.fixture
-def open_notebook(lab_server: Server, browser: Browser) -> Iterator[Callable[..., OpenNotebook]]:
+def open_notebook(lab_server: Server, lab_page: Page) -> Iterator[Callable[..., OpenNotebook]]:
     """Open a notebook as a reader gets it, by its name or its path, and run it to the end."""
-    chosen, contexts = os.environ.get("LABKIT_SCREENSHOTS"), []
+    chosen = os.environ.get("LABKIT_SCREENSHOTS")
     pictures = Path(chosen) if chosen else None
     if pictures:
         pictures.mkdir(parents=True, exist_ok=True)
 
     def open_one(notebook: str | Path) -> OpenNotebook:
         path = ROOT / "notebooks" / notebook
-        lab_server.forget_theme()
-        context = browser.new_context(viewport={"width": 1280, "height": 720})
-        contexts.append(context)
-        context.set_default_timeout(1000 * SECONDS)
-        opened = OpenNotebook(context.new_page(), pictures)
-        opened.page.goto(lab_server.add(strip_outputs(path.read_text("utf-8")), path.name))
-        opened.page.wait_for_function(READY)
+        address = lab_server.add(strip_outputs(path.read_text("utf-8")), path.name)
+        opened = OpenNotebook(lab_page, pictures)
+        lab_page.set_viewport_size(SCREEN)
+        if lab_page.url == "about:blank":
+            lab_server.forget_theme()
+            lab_page.goto(address)
+        else:
+            lab_page.evaluate(OPEN, urlsplit(address).path.partition("/tree/")[2])
+        lab_page.wait_for_function(READY)
         opened.run_all()
         return opened
 
     yield open_one
-    for context in contexts:
-        context.close()
+    lab_page.evaluate(CLOSE_ALL)
+    lab_page.evaluate("localStorage.clear()")
     lab_server.end_kernels()

@@ -10,7 +10,7 @@ from lockcourse.workbook.files import RECORD
 from lockcourse.workbook.regenerate import METADATA
 from lockcourse.workbook.spoilers import END, fold_answers
 from locklab.engine.model.writing import write_atomically
-from tests.browser.conftest import CELLS, READY, RUN_ALL, SECONDS, TOKEN
+from tests.browser.conftest import CELLS, CLOSE_ALL, OPEN, READY, RUN_ALL, SECONDS, TOKEN
 from tests.browser.helpers import STEPPER, win_the_voucher
 from tests.notebooks.rules import WIDGET_VIEW
 from tests.project.source import ROOT
@@ -19,11 +19,6 @@ pytestmark = pytest.mark.browser
 
 PANEL = "jupyterapp.shell.currentWidget"
 LAPTOP = {"width": 1366, "height": 768}
-OPEN = "path => jupyterapp.commands.execute('docmanager:open', {path}).then(() => {})"
-CLOSE_ALL = """async () => {
-    for (const widget of [...jupyterapp.shell.widgets("main")]) widget.context && widget.dispose();
-    await jupyterapp.commands.execute("apputils:dismiss-notification");  // without an ID, all
-}"""
 NOTE = "To continue, choose Run > Run All Cells."
 FOLDED = {"jupyter": {"source_hidden": True}}
 PROSE = "A paragraph.\n\n" * 40

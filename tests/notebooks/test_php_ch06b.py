@@ -1,5 +1,7 @@
 """Run the Laravel locks of chapter 06b and of the hour on a real server, and under the checker."""
 
+import re
+
 import pytest
 
 from tests.lockcourse.checklist.patterns.test_recommended_locks import explore_with_stub, shop
@@ -63,14 +65,20 @@ def test_a_waiting_request_gets_the_holders_report(php, chapter, quote):
 
 
 @pytest.mark.parametrize(
-    ("chapter", "quote", "pauses"),
+    ("quote", "pauses"),
     # If the old report expires in a pause between has() and flexible(), that build has no lock.
-    # The hour has the same statements as chapter 06b, whose search covers the pause.
-    [("one", "remember(", "0"), ("06b", "remember(", "1"), ("06b", "flexible(", "0")],
+    [("remember(", "1"), ("flexible(", "0")],
 )
-def test_a_cold_cache_is_built_once(shop, chapter, quote, pauses):
-    search = check_request(shop, listing(chapter, quote), "--pauses", pauses)
+def test_a_cold_cache_is_built_once(shop, quote, pauses):
+    search = check_request(shop, listing("06b", quote), "--pauses", pauses)
     search.expect("holds", "API_URL/")
+
+
+def test_the_hour_has_the_statements_of_the_chapter():
+    hour, chapter = (
+        re.sub(r"// .*|seconds: |\s", "", listing(name, "remember(")) for name in ("one", "06b")
+    )
+    assert hour == chapter
 
 
 def test_without_the_second_check_it_is_built_twice(shop):

@@ -11,9 +11,8 @@ import pytest
 from tests import __main__ as runner
 from tests.project.source import ROOT
 from tests.stacks import Stack, choose
-from tests.tiers import OVER_BUDGET
 
-#: The tests that need Firefox, Wine or the newest packages.
+#: The only tests that CI does not run. They need Firefox, Wine or the newest packages.
 WEEKLY = (
     "tests/browser/test_book_exercises.py::test_firefox_grades_alike",
     "tests/browser/test_notebooks.py::test_the_stepper_and_the_checklist_work_in_firefox",
@@ -92,10 +91,7 @@ def test_full_collects_every_test_function_except_the_weekly_ones():
     }
     lines = re.findall(r"(?m)^(tests/[^:\s]+)::(?:\w+::)?(\w+)", collect("--full", cwd=ROOT))
     collected = {"::".join(line) for line in lines}
-    left_out = {name for name in written if name.startswith(WEEKLY + OVER_BUDGET)}
-    assert written - collected == left_out
-    for line in OVER_BUDGET:
-        assert any(name.startswith(line.partition("[")[0]) for name in written), line
+    assert written - collected == {name for name in written if name.startswith(WEEKLY)}
 
 
 def function_names(path):

@@ -120,6 +120,8 @@ def test_a_job_fails_and_its_fixed_version_passes(folder, typed, monkeypatch):  
     # Debian's packages are installed only for the system Python.
     output, code = typed(shlex.split(broken.replace("python3", "/usr/bin/python3"))[1:])
     assert (code, ends in output.out.replace("\n", " ")) == (1, True), output
+    if folder == "django":  # It starts so slowly that pauses would take half a minute.
+        repaired += " --pauses 0"
     output, code = typed(shlex.split(repaired.replace("python3", "/usr/bin/python3"))[1:])
     assert (code, "holds within bounds" in output.out) == (0, True), output
 

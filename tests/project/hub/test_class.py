@@ -1,8 +1,7 @@
 """Learners share a real JupyterHub that runs the files in container/jupyterhub/.
 
 The hub, its proxy, its authenticator and DockerSpawner are real. Docker is not: see `engine.py`
-and `image.py`. With `--all -s` and LOCKLAB_LEARNERS=5, the tests print the figures of
-docs/jupyterhub.md.
+and `image.py`. With `-s` and LOCKLAB_LEARNERS=5, the tests print the figures of docs/jupyterhub.md.
 """
 
 import contextlib

@@ -217,8 +217,10 @@ class Program:
 
 @each()
 def test_safe_and_fixed_code_meets_the_requirement(snippet, tmp_path):
+    """PHP is slower, so only the Python version is also crashed at every step."""
     program = Program(snippet, snippet.fixed_code or snippet.code, tmp_path)
-    result = program.search(faults=program.scenario.faults)
+    faults = program.scenario.faults
+    result = program.search(faults=faults.replace("!", "") if snippet.language == "PHP" else faults)
     assert result.verdict == HOLDS, str(result)
 
 

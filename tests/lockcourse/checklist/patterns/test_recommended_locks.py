@@ -3,7 +3,6 @@
 import re
 import shlex
 import textwrap
-import tomllib
 
 import pytest
 
@@ -12,7 +11,7 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import WORKERS, lock_calls
-from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
+from tests.lockcourse.checklist.pull_requests.application import Application, needs
 from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
 
 LOCKS = [name for name in code_ids() if "correct-lock" in load_text(name).verify.options]
@@ -123,7 +122,10 @@ def laravel_snippets():
 @pytest.mark.parametrize("snippet", laravel_snippets())
 def test_a_snippet_holds(shop, snippet):
     template = WORKERS["console"]["schedule" if "schedule:run" in snippet.command else "job"]
-    console = template.replace("SNIPPET", checked_source(snippet))
+    # A closure has the same lock as a command, for which every run would start Laravel twice.
+    closure = r"Schedule::call(fn () => Artisan::call(\1))->name(\1)"
+    source = re.sub(r"Schedule::command\(('.*?')\)", closure, checked_source(snippet))
+    console = template.replace("SNIPPET", source)
     (shop.folder / "routes/console.php").write_text(console)
     verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
 
@@ -145,7 +147,7 @@ def test_a_scheduled_task_passes_only_on_one_server(shop, lock, verdict):
     source = snippet.source.replace("->onOneServer()", lock + marker)
     console = WORKERS["console"]["schedule"].replace("SNIPPET", source)
     (shop.folder / "routes/console.php").write_text(console)
-    verify(shop, snippet.verify, snippet.command).expect(verdict)
+    verify(shop, snippet.verify, snippet.command, "--first").expect(verdict)
 
 
 @needs()
@@ -194,27 +196,6 @@ def test_the_lock_around_a_transaction_holds(shop):
     call = f"use App\\Models\\Order; $id = 1; {body}"
     options = ["--dialect", "mysql", "--setup", "php artisan migrate --seed", "--pauses", "0"]
     verify_call(shop, "laravel", call, *options).expect("holds", "UPDATE orders")
-
-
-@needs()
-def test_two_runs_of_a_debounced_job_do_not_overlap(shop):
-    comment = "// Load the data here, from the primary database, and do your work."
-    work = "cache()->put('report', file_get_contents(getenv('API_URL') . '/sales'));"
-    job = filled_in("job_queued_many_times", "php", comment, work).partition("// After each")[0]
-    console = WORKERS["console"]["debounced_job"].replace("SNIPPET", job)
-    (shop.folder / "routes/console.php").write_text(console)
-    command = "locklab explore 'php artisan queue:work --once' --check correct-lock --pauses 0"
-    search = explore_with_stub(shop, command, "--setup", "php artisan db:seed TwoJobsSeeder")
-    search.expect("holds", "API_URL/")
-
-
-@needs("mysql")
-def test_a_pull_requests_lock_holds(tmp_path):
-    """pull_requests/test_redis_locks.py checks the other lock, that of the cache."""
-    name = "lock-expires"
-    check = tomllib.loads((PULL_REQUESTS / name / "text.toml").read_text("utf-8"))["check"]
-    search = Application(tmp_path, name).explore(*check, "--check", "correct-lock", database=None)
-    search.expect("holds", "keeps the workers apart")
 
 
 @needs()

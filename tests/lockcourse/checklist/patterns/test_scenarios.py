@@ -56,11 +56,16 @@ def is_always_swept(pattern, case, language, database):
 
 
 def sweep_marks(pattern, case, *stack):
-    """`--full` also sweeps each case on one other stack: the first case on that of most readers."""
-    if is_always_swept(pattern, case, *stack):
-        return requirements(*stack)
+    """`--full` also sweeps a pattern's first case on the stack of most readers.
+
+    It sweeps any other case on one stack, unless `is_always_swept` already chooses some.
+    """
+    always = [one for one in stacks(pattern, case) if is_always_swept(pattern, case, *one)]
     is_first = case is scenario(pattern)["CASES"][0]
-    preferred = is_first and stack == ("laravel", "mysql")
+    chosen = [*always, *[("laravel", "mysql")] * is_first]
+    if stack in chosen[:-1]:
+        return requirements(*stack)
+    preferred = stack in chosen
     return [*requirements(*stack), pytest.mark.stack(*stack, preferred=preferred)]
 
 

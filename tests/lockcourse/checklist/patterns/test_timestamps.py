@@ -8,7 +8,7 @@ import pytest
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import Conditional, load_text
 from lockcourse.checklist.view.strings import strings
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, stacks
+from tests.lockcourse.checklist.patterns.harness.catalogue import in_one_language, stacks
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.test_model_events import each_listing
 
@@ -57,8 +57,8 @@ def updates_without_a_timestamp(pattern, case, language):
 
 
 def on_mysql(listing):
-    pattern, _, _, language = listing.values
-    marks = requirements(language, "mysql")
+    *_, language = listing.values
+    marks = in_one_language(language, "mysql")
     return pytest.param(*listing.values, id=listing.id, marks=marks)
 
 

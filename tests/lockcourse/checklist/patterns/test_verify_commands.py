@@ -88,5 +88,4 @@ def explore(pattern, database, worker, variant=""):
     Path("worker.php").write_text(code.source + PRELUDE + lines[worker])
     Path("schema.sql").write_text(code.schema + lines.get("seed", ""))
     Path("reply.json").write_text('{"status": "ok"}')
-    # On a busy machine, the longest search needs more than the default of 300 seconds.
-    return main(["explore", *arguments(pattern, database, variant), "--seconds", "800"])
+    return main(["explore", *arguments(pattern, database, variant), *lines.get("bounds", [])])

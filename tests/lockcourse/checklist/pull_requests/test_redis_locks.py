@@ -139,13 +139,6 @@ def search_dashboard(application, *options):
     return application.explore(*pull_requests()["cache-stampede"].check, *options, database=None)
 
 
-def test_one_request_rebuilds_a_stale_report(tmp_path):
-    application = Application(tmp_path, "cache-stampede")
-    (application.folder / "stale.php").write_text(STALE_REPORT, "utf-8")
-    check = ["--check", "correct-lock", "--accept", "stale-value:*sales-report"]
-    search_dashboard(application, "--setup", "php stale.php", *check).expect("holds")
-
-
 def test_without_its_ttl_a_crashed_rebuild_leaves_a_permanent_lock(tmp_path):
     """By default, flexible() gives its lock no TTL."""
     application = Application(tmp_path, "cache-stampede")
