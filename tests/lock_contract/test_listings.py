@@ -25,7 +25,7 @@ def listing(name, pytestconfig):
 
 
 @needs_servers
-@pytest.mark.parametrize("name", LISTINGS)
+@pytest.mark.parametrize("name", in_one_language(LISTINGS))
 def test_outages_expiry_and_idle_connections(listing, server):
     with Worker(listing, server) as worker:
         contract = Contract(listing, worker)

@@ -77,16 +77,19 @@ def verify_django_snippet(shop, snippet):
     return verify(shop, snippet.verify, snippet.command, "--pauses", "0")
 
 
-def marks(stack, preferred="php"):
-    """Plain PHP starts fastest, and tests/lock_contract runs each lock in every language."""
+def marks(stack, variant="", preferred="php"):
+    """`--full` runs a lock's command on one variant in plain PHP, which starts fastest.
+
+    test_scenarios.py sweeps each variant in each language.
+    """
     django = "django" if base_language(stack) == "python" else None
-    return [needs(django), pytest.mark.stack(stack, preferred=stack == preferred)]
+    return [needs(django), pytest.mark.stack(variant, stack, preferred=stack == preferred)]
 
 
 @pytest.mark.parametrize(
     ("pattern", "variant", "stack"),
     [
-        pytest.param(name, variant, stack, marks=marks(stack))
+        pytest.param(name, variant, stack, marks=marks(stack, variant))
         for name in LOCKS
         for variant in load_text(name).variants
         for stack in [*languages(name), *(["django"] if name in DJANGO_SNIPPETS else [])]
@@ -177,7 +180,8 @@ def verify_call(shop, stack, call, *options):
 
 
 @pytest.mark.parametrize(
-    "stack", [pytest.param(one, marks=marks(one, "laravel")) for one in ("laravel", "python")]
+    "stack",
+    [pytest.param(one, marks=marks(one, preferred="laravel")) for one in ("laravel", "python")],
 )
 def test_the_corrected_release_holds(shop, stack):
     if stack == "python":

@@ -28,10 +28,16 @@ from tests.lockcourse.checklist.views import load_timeline
 pytestmark = pytest.mark.slow
 
 
+def main_database(pattern, case, language):
+    """Laravel runs on MySQL, as for most readers. The others use the last, usually SQLite."""
+    offered = [database for _, database in stacks(pattern, case)]
+    return "mysql" if language == "laravel" and "mysql" in offered else offered[-1]
+
+
 def mutant_run(pattern, mutant):
     """Return the case that a mutant must fail, and its language and database."""
-    stack = mutant.language, mutant.database or databases(pattern)[-1]
     for case in scenario(pattern)["CASES"]:
+        stack = mutant.language, mutant.database or main_database(pattern, case, mutant.language)
         if mutant.case in ("", case.name) and stack in stacks(pattern, case):
             code = rendered(pattern, *stack, case.variant)
             if mutant.old in code.source + code.addition + code.schema + code.migration:
@@ -47,26 +53,19 @@ def mutant_runs(pattern):
 def is_always_swept(pattern, case, language, database):
     """A listing's first case in each language with code of its own, and wherever a mutant fails.
 
-    The first case runs on the last database, which is usually SQLite. The second rule ensures that
-    CI would fail if the real listing had a mutant's mistake.
+    The second rule ensures that CI would fail if the real listing had a mutant's mistake.
     """
     is_own_code = is_first_of_its_kind(pattern, case) and not is_adapted(pattern, language)
-    is_last_database = database == stacks(pattern, case)[-1][1]
-    return (is_own_code and is_last_database) or (case, language, database) in mutant_runs(pattern)
+    is_main = database == main_database(pattern, case, language)
+    return (is_own_code and is_main) or (case, language, database) in mutant_runs(pattern)
 
 
 def sweep_marks(pattern, case, *stack):
-    """`--full` also sweeps a pattern's first case on the stack of most readers.
-
-    It sweeps any other case on one stack, unless `is_always_swept` already chooses some.
-    """
+    """`--full` sweeps a case on the stacks of `is_always_swept`, or else on any one stack."""
     always = [one for one in stacks(pattern, case) if is_always_swept(pattern, case, *one)]
-    is_first = case is scenario(pattern)["CASES"][0]
-    chosen = [*always, *[("laravel", "mysql")] * is_first]
-    if stack in chosen[:-1]:
+    if stack in always[1:]:
         return requirements(*stack)
-    preferred = stack in chosen
-    return [*requirements(*stack), pytest.mark.stack(*stack, preferred=preferred)]
+    return [*requirements(*stack), pytest.mark.stack(*stack, preferred=stack in always)]
 
 
 def each_run(marks, applies=lambda pattern, case, language, database: True):
@@ -103,7 +102,7 @@ TIMELINES = [
 
 
 def on_the_quickest_stack(pattern, case, *stack):
-    is_quickest = stack == ("python", stacks(pattern, case)[-1][1])
+    is_quickest = stack == ("python", main_database(pattern, case, "python"))
     return [*requirements(*stack), pytest.mark.stack(*stack, preferred=is_quickest)]
 
 

@@ -50,7 +50,7 @@ BACKPORTS = {
 def marks(suite: str, database: str) -> list[pytest.MarkDecorator]:
     """Laravel 10 handles these errors in its own way, and needs a helper for MariaDB's 1020."""
     is_preferred = (suite, database) in {("testing", "mysql"), ("trixie", "mariadb")}
-    return [needs(database), pytest.mark.stack(database, preferred=is_preferred)]
+    return [needs(database), pytest.mark.stack(suite, database, preferred=is_preferred)]
 
 
 @pytest.mark.needs("laravel-10")

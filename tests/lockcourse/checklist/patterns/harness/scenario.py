@@ -173,7 +173,7 @@ class Mutant:
     language: str
     old: str
     new: str
-    #: By default, the last database that the pattern offers.
+    #: By default, MySQL for Laravel, and otherwise the last database that the pattern offers.
     database: str = ""
     #: The name of the case that must fail. By default, the first whose code contains `old`.
     case: str = ""

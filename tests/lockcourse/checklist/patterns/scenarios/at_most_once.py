@@ -147,7 +147,7 @@ MUTANTS = [
     ),
     Mutant("php", "callOrThrow($send", "call_user_func($send", case="error_response"),
     Mutant("php", "(str_starts_with($id, $prefix))", "(true)", case="never_sent"),
-    Mutant("laravel", "->where('status', 'pending')", "->where('status', '<>', 'sent')"),
+    Mutant("laravel", "->where('status', 'pending')", "->where('status', '<>', 'sent')", "sqlite"),
     Mutant("laravel", "->throw();", ";", case="error_response"),
     Mutant("django", ".raise_for_status()", "", case="error_response"),
     Mutant("django", '.filter(status="pending")', ""),

@@ -72,7 +72,7 @@ CASES = [
 ]
 MUTANTS = [
     Mutant("django", ".filter(token=token)", ""),
-    Mutant("laravel", "->where('token', $token)", ""),
+    Mutant("laravel", "->where('token', $token)", "", "sqlite"),
     Mutant("python", "AND token = ?", "AND ? IS NOT NULL"),
     Mutant("php", "? 'done' : 'busy'", "? 'done' : 'done'"),
     Mutant("python", "if result is False:", "if False:", case="failed_job"),

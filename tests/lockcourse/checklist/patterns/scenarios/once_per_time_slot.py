@@ -36,7 +36,7 @@ CASES = [
 MUTANTS = [
     Mutant("python", "AND next_slot = ?", "AND next_slot >= ?"),
     Mutant("php", "AND next_slot = ?", "AND next_slot >= ?"),
-    Mutant("laravel", "->where('next_slot', $slot)", ""),
+    Mutant("laravel", "->where('next_slot', $slot)", "", "sqlite"),
     Mutant("django", ", next_slot=slot)", ")"),
 ]
 

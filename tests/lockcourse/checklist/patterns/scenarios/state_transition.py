@@ -65,7 +65,7 @@ CASES = [
 MUTANTS = [
     Mutant("python", " AND status = 'pending'", ""),
     Mutant("php", "$update->rowCount() === 1", "true"),
-    Mutant("laravel", "->where('status', 'pending')", ""),
+    Mutant("laravel", "->where('status', 'pending')", "", "sqlite"),
     Mutant("django", ".select_for_update()", "", "postgresql"),
     Mutant("symfony", ", 'status' => 'pending'", ""),
 ]

@@ -62,6 +62,6 @@ MUTANTS = [
     Mutant("laravel", "$delta !== 0", "false", case="redelivery"),
     Mutant("python", "COALESCE(views, 0) + ", ""),
     Mutant("php", "COALESCE(views, 0) + ", ""),
-    Mutant("laravel", "COALESCE(views, 0) + ", ""),
+    Mutant("laravel", "COALESCE(views, 0) + ", "", "sqlite"),
     Mutant("django", 'F("views") + ', ""),
 ]
