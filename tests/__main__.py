@@ -25,6 +25,10 @@ OTHER_STACKS = {
         *(*SLOW, "--all", "--php=trixie", "tests/lockcourse/checklist/patterns", "-k"),
         "(laravel or symfony and not recommended) and not (postgresql or sqlite or mariadb)",
     ],
+    "Laravel 10, with the sweeps under MariaDB's snapshot isolation": [
+        *(*SLOW, "--all", "--php=trixie", "tests/lockcourse/checklist/patterns/test_scenarios.py"),
+        *("-k", "no_work_is_lost and laravel and mariadb"),
+    ],
     "MySQL instead of MariaDB": [*SLOW, "--all", "--on-mysql", "tests/locklab/stores"],
     "PGlite beside PostgreSQL": [
         *(*PYTEST, "-q", "--all", "-p", "tests.lockcourse.publish.browser.sql_plugin"),

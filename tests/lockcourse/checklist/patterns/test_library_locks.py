@@ -10,8 +10,8 @@ from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.rendering import render
 from lockcourse.crowd.run import send_requests
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    in_one_language,
     is_first_of_its_kind,
-    requirements,
     scenario,
     stacks,
     uses_library_lock,
@@ -60,7 +60,7 @@ class AdvisedClientLab(RedisTimeoutLab):
             case,
             language,
             id=f"{pattern}-{case.name}-{language}",
-            marks=requirements(language, ""),
+            marks=in_one_language(language, ""),
         )
         for pattern, language in LISTINGS
         for case in scenario(pattern)["CASES"]

@@ -40,7 +40,8 @@ def first_cases():
                 ):
                     seen.add((case.variant, language))
                     name = f"{pattern}-{case.name}-{language}"
-                    yield pytest.param(pattern, case, language, database, id=name)
+                    stack = pytest.mark.stack(language, preferred=language == "laravel")
+                    yield pytest.param(pattern, case, language, database, id=name, marks=stack)
 
 
 def uses_redis(pattern, case, language, database):

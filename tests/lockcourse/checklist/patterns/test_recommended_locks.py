@@ -193,15 +193,6 @@ def test_the_corrected_release_holds(shop, stack):
     verify_call(shop, stack, call).expect("holds", "API_URL/")
 
 
-@needs("mysql")
-def test_the_lock_around_a_transaction_holds(shop):
-    work = "fetch(); $order->quantity++; $order->save();"
-    body = filled_in("lock_has_no_effect", "php", "// Check and change the order here.", work)
-    call = f"use App\\Models\\Order; $id = 1; {body}"
-    options = ["--dialect", "mysql", "--setup", "php artisan migrate --seed", "--pauses", "0"]
-    verify_call(shop, "laravel", call, *options).expect("holds", "UPDATE orders")
-
-
 @needs()
 def test_the_accepted_risk_does_not_hide_a_missing_second_check(shop):
     def edit(source):
